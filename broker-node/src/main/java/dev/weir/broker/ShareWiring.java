@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.broker.foundation.limits.NodeReadiness;
 import dev.weir.broker.cluster.routing.RequestPartitionResolver;
 import dev.weir.broker.foundation.limits.OpenStreamRegistry;
 import dev.weir.broker.foundation.limits.request.RequestResources;
@@ -86,7 +87,8 @@ final class ShareWiring {
                         router,
                         logs,
                         waits,
-                        memory);
+                        memory,
+                        () -> dependencies.node().readiness().stage() == NodeReadiness.Stage.STOPPING);
         var admin =
                 new DefaultShareAdminService(
                         router,

@@ -32,6 +32,13 @@ public interface ShareGroupAdmin {
     /// fail, the state of the others is deleted and the first error is thrown.
     void deleteShareOffsets(String group, List<String> topics);
 
+    /// Treats an unfinished record as rejected, even if a worker holds it. It becomes a dead
+    /// letter, or is discarded if the group has no dead-letter topic. Throws `INVALID_RECORD_STATE`
+    /// if the group has not reached the record.
+    ///
+    /// @return false if the record was already finished or given up
+    boolean giveUp(String group, TopicPartition partition, long offset);
+
     /// Appends dead letters that have not been resent yet to their source partitions, at least
     /// once. Every group that reads those partitions receives them. Repeat the call until the
     /// response has `done` set.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import static dev.weir.broker.TestTransactionalProducer.CALLER;
 import static dev.weir.testkit.Await.await;
 
@@ -158,7 +159,7 @@ public final class TestShareMember implements AutoCloseable {
     /// Ends the session and leaves the group.
     @Override
     public void close() {
-        session.close().join();
+        session.close(SessionEnd.FAILED).join();
         var _ = heartbeat(-1);
     }
 }

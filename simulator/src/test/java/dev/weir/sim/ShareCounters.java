@@ -10,6 +10,9 @@ final class ShareCounters extends CoordinatorCounters {
     long redeliveries;
     long accepts;
     long renewals;
+    long resumedLocks;
+    long returns;
+    long failingDeliveries;
     long refusals;
     long expiredLocks;
     long unansweredPolls;
@@ -30,6 +33,9 @@ final class ShareCounters extends CoordinatorCounters {
         requireNonZero(missing, "redelivery", redeliveries);
         requireNonZero(missing, "confirmed accept", accepts);
         requireNonZero(missing, "renewal", renewals);
+        requireNonZero(missing, "resumed lock", resumedLocks);
+        requireNonZero(missing, "delivery that must not use an attempt", returns);
+        requireNonZero(missing, "delivery after the fifth failure", failingDeliveries);
         requireNonZero(missing, "refused acknowledgement", refusals);
         requireNonZero(missing, "expired lock", expiredLocks);
         requireNonZero(missing, "poll with an unknown outcome", unansweredPolls);

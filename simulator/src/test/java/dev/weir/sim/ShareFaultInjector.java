@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import java.util.Optional;
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.common.config.GroupConfigKeys;
 
 /// Injects the faults of a [ShareSimulation] at random times, until the simulation heals.
@@ -15,6 +17,8 @@ final class ShareFaultInjector {
         CRASH_NODE(600),
         PAUSE_NODE(500),
         KILL_WORKER(700),
+        /// The worker continues its deliveries in a new session, if it uses gRPC.
+        BREAK_STREAM(500),
         COMPACT_OFFSETS(700),
         CHANGE_LEADER(500),
         ADD_PARTITION(300),
@@ -65,8 +69,8 @@ final class ShareFaultInjector {
             }
             case CRASH_NODE -> crash(simulation.randomNode());
             case PAUSE_NODE -> simulation.randomNode().pause(engine.nextInt(1_500));
-            case KILL_WORKER ->
-                    simulation.replaceSession(engine.nextInt(plan.sessions()), engine.chance(800));
+            case KILL_WORKER -> endSession(false, SessionEnd.values());
+            case BREAK_STREAM -> endSession(true, SessionEnd.DISCONNECTED, SessionEnd.INTERRUPTED);
             case COMPACT_OFFSETS -> simulation.log().compact();
             case CHANGE_LEADER -> {
                 partition.elect(engine.chance(500));
@@ -90,6 +94,13 @@ final class ShareFaultInjector {
                     GroupConfigKeys.SHARE_ORDERING, engine.chance(500) ? "key" : "none");
         }
         scheduleNext();
+    }
+
+    private void endSession(boolean resumes, SessionEnd... causes) {
+        simulation.replaceSession(
+                engine.nextInt(simulation.plan().sessions()),
+                engine.chance(800) ? Optional.of(causes[engine.nextInt(causes.length)]) : Optional.empty(),
+                resumes);
     }
 
     private void crash(SimCoordinatorNode node) {

@@ -31,7 +31,7 @@ final class ShareHistory {
     record Request(long callId, ShareEvent event, long atMs) implements Entry {}
 
     /// The coordinator has learned which incarnations of nodes are unfenced.
-    record Unfenced(Set<UUID> incarnations) implements Entry {}
+    record Unfenced(Set<UUID> incarnations, long atMs) implements Entry {}
 
     /// The coordinator has started an append.
     ///

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import java.util.UUID;
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.service.group.core.GroupEffect;
 import dev.weir.broker.service.group.share.core.Acknowledgement;
 import dev.weir.broker.service.group.share.core.ShareEvent;
@@ -26,10 +30,12 @@ import java.util.Set;
 /// requests, responses and the topic's log, and does not know how the coordinator stores its state.
 ///
 /// - `LOST`: every record is accepted or has a dead letter, unless it was removed from the log or
-///   skipped by a reset. Without a dead-letter topic, a record may be given up instead.
+///   skipped by a reset. Without a dead-letter topic, it may be given up instead, but only if it
+///   was rejected or the group has an explicit delivery limit.
 /// - `FINISHED`: no record is acquired after a confirmed accept or reject, or after its dead
 ///   letter.
-/// - `HOLDER`: no record is acquired while its previous lock is valid.
+/// - `HOLDER`: no record is acquired while its previous lock is valid. A gRPC worker's locks stay
+///   valid when its node fails or its stream breaks, and in the session that resumes them.
 /// - `ACK`: only the holder's acknowledgement is confirmed, and it is not refused while the lock is
 ///   valid, even after a failover. The exception is a Kafka acknowledgement after an unclean
 ///   election, whose records may be delivered again.
@@ -41,7 +47,11 @@ import java.util.Set;
 /// - `COUNT`: the delivery count includes every delivery, excludes responses that are known to be
 ///   lost, and stays within the limit. A repetition after a refusal keeps the count. So may a last
 ///   attempt that a Kafka member has abandoned after an unclean election.
-/// - `DELAY`: no record is acquired during the retry delay that follows its release.
+/// - `ATTEMPT`: a delivery uses no attempt if it ends because its worker stops in order or follows
+///   a new leader, or because its node fails.
+/// - `DELAY`: no record is acquired during the retry delay that follows its release. Without a
+///   delivery limit, that is the longest delay from the fifth failure on.
+/// - `ALONE`: a record that has failed that often is the only one that its poll acquires.
 /// - `DEAD`: only a record that was rejected or has reached the limit becomes a dead letter.
 /// - `OFFSET`: an acquired offset is that of a record in the reported leader epoch.
 final class ShareInvariantChecker {
@@ -64,6 +74,16 @@ final class ShareInvariantChecker {
         /// The poll that last acquired the record; null once that lock has certainly ended.
         ShareEvent.@Nullable Poll holder;
 
+        /// The other sessions that may have resumed the lock.
+        final Set<ShareSessionId> resumedBy = new HashSet<>();
+
+        /// Whether the nodes of all these sessions have failed while the lock was valid, and no
+        /// worker has acknowledged the record since.
+        boolean isOrphaned;
+
+        /// Whether the last delivery has certainly ended without a failure of its worker.
+        boolean isReturned;
+
         /// The time before which the lock is certainly valid; 0 if it may have been released.
         long lockedUntilMs;
 
@@ -85,6 +105,11 @@ final class ShareInvariantChecker {
         Progress(SimSharePartition.Item item) {
             this.item = item;
         }
+
+        /// Returns the sessions that may hold the lock.
+        Stream<ShareSessionId> sessions() {
+            return holder == null ? Stream.empty() : Stream.concat(Stream.of(holder.session()), resumedBy.stream());
+        }
     }
 
     private record Position(TopicIdPartition partition, long offset) {}
@@ -101,6 +126,8 @@ final class ShareInvariantChecker {
     /// The partitions whose last reset has no response. They are not checked until it is repeated.
     private final Set<TopicIdPartition> resetting = new HashSet<>();
 
+    private final Set<UUID> everUnfenced = new HashSet<>();
+    private Set<UUID> unfenced = Set.of();
     private int unansweredPolls;
     private long nowMs;
 
@@ -116,13 +143,11 @@ final class ShareInvariantChecker {
         for (var entry : entries) {
             switch (entry) {
                 case ShareHistory.Request request -> onRequest(request);
-                case ShareHistory.Unfenced(var incarnations) -> {
-                    for (var record : locks.values()) {
-                        if (record.holder != null
-                                && !incarnations.contains(record.holder.session().incarnation())) {
-                            record.lockedUntilMs = 0;
-                        }
-                    }
+                case ShareHistory.Unfenced(var incarnations, long atMs) -> {
+                    nowMs = atMs;
+                    unfenced = incarnations;
+                    everUnfenced.addAll(incarnations);
+                    locks.values().forEach(this::checkNodesOf);
                 }
                 case ShareHistory.Drained(var copies, long atMs) -> {
                     nowMs = atMs;
@@ -145,6 +170,24 @@ final class ShareInvariantChecker {
                         "was neither accepted nor copied to the dead-letter topic");
             }
         }
+    }
+
+    /// Applies the failures of the nodes through which a record is locked. No node of a simulation
+    /// is unfenced again without a restart.
+    private void checkNodesOf(Progress record) {
+        Predicate<ShareSessionId> hasFailed = session -> !unfenced.contains(session.incarnation());
+        if (record.sessions().anyMatch(hasFailed)) {
+            record.minCount = record.count - 1;
+            record.isOrphaned |= isLocked(record) && record.sessions().allMatch(this::hasCrashed);
+            if (record.sessions().anyMatch(ShareSessionId::isKafka)) {
+                record.lockedUntilMs = 0;
+            }
+        }
+    }
+
+    /// Returns whether the coordinator has seen a session's node run, and then fail.
+    private boolean hasCrashed(ShareSessionId session) {
+        return everUnfenced.contains(session.incarnation()) && !unfenced.contains(session.incarnation());
     }
 
     private void onRequest(ShareHistory.Request request) {
@@ -186,6 +229,8 @@ final class ShareInvariantChecker {
                 result != null && poll.sequence() > lastSequences.getOrDefault(poll.session(), 0L);
         lastSequences.merge(
                 poll.session(), poll.isLast() ? Long.MAX_VALUE : poll.sequence(), Math::max);
+        poll.predecessor().ifPresent(ended -> lastSequences.put(ended, Long.MAX_VALUE));
+        var renewed = new HashSet<Progress>();
         var held =
                 locks.values().stream()
                         .filter(
@@ -203,8 +248,16 @@ final class ShareInvariantChecker {
         }
         for (int i = 0; i < poll.acknowledgements().size(); i++) {
             var acknowledgement = poll.acknowledgements().get(i);
-            var meant = held.stream().filter(record -> isMeant(record, acknowledgement)).toList();
-            meant.forEach(record -> record.requests.add(request));
+            var meant = locks.values().stream().filter(record -> isMeant(record, acknowledgement, poll.session())).toList();
+            for (var record : meant) {
+                record.requests.add(request);
+                record.isOrphaned = false;
+                if (acknowledgement.acquiredBy().isPresent() && acknowledgement.type() == Acknowledgement.Type.RENEW) {
+                    counters.resumedLocks += record.resumedBy.add(poll.session()) ? 1 : 0;
+                    renewed.add(record);
+                    checkNodesOf(record);
+                }
+            }
             boolean isHolder =
                     meant.size()
                             == acknowledgement.lastOffset() - acknowledgement.firstOffset() + 1;
@@ -232,10 +285,14 @@ final class ShareInvariantChecker {
                         "ACK", "confirmed without a lock: " + acknowledgement + " of " + request);
             }
         }
-        for (var record : held) {
-            if (poll.isLast() || poll.abandoned().contains(record.item.partition)) {
-                record.lockedUntilMs = 0;
+        for (var record : locks.values()) {
+            if (!renewed.contains(record)) {
+                poll.predecessor().ifPresent(ended -> onEnd(record, ended, SessionEnd.STOPPED, isApplied));
             }
+            if (poll.abandoned().contains(record.item.partition)) {
+                onEnd(record, poll.session(), SessionEnd.STOPPED, isApplied);
+            }
+            poll.end().ifPresent(cause -> onEnd(record, poll.session(), cause, isApplied));
         }
         locks.values().removeIf(record -> record.holder == null);
         if (result == null) {
@@ -247,6 +304,23 @@ final class ShareInvariantChecker {
             unansweredPolls++;
         } else {
             result.acquired().forEach(acquisition -> onAcquisition(request, poll, acquisition));
+            checkFailingRecordIsAlone(result);
+        }
+    }
+
+    /// Applies the end of a session to a record, if the session may hold it.
+    private void onEnd(Progress record, ShareSessionId session, SessionEnd cause, boolean isApplied) {
+        if (record.sessions().noneMatch(session::equals)) {
+            return;
+        }
+        if (cause == SessionEnd.STOPPED || (cause == SessionEnd.INTERRUPTED && session.isKafka())) {
+            boolean isCertain = isApplied && isLocked(record) && record.resumedBy.isEmpty();
+            onUndelivered(record, isCertain);
+            record.isReturned = isCertain;
+        } else if (cause == SessionEnd.INTERRUPTED) {
+            record.minCount = record.count - 1;
+        } else if (cause == SessionEnd.FAILED) {
+            record.lockedUntilMs = 0;
         }
     }
 
@@ -294,8 +368,9 @@ final class ShareInvariantChecker {
         return readEpoch != null && record.item.isTruncatedIn(readEpoch);
     }
 
-    private static boolean isMeant(Progress record, Acknowledgement acknowledgement) {
+    private static boolean isMeant(Progress record, Acknowledgement acknowledgement, ShareSessionId sender) {
         return record.holder != null
+                && record.holder.session().equals(acknowledgement.acquiredBy().orElse(sender))
                 && record.item.partition.equals(acknowledgement.partition())
                 && record.item.offset >= acknowledgement.firstOffset()
                 && record.item.offset <= acknowledgement.lastOffset()
@@ -308,6 +383,7 @@ final class ShareInvariantChecker {
     private void onUndelivered(Progress record, boolean isCertain) {
         record.minCount = record.count - 1;
         if (isCertain) {
+            record.isOrphaned = false;
             record.maxCountBase = record.minCount - unansweredPolls;
         }
         unlock(record, isCertain);
@@ -375,7 +451,9 @@ final class ShareInvariantChecker {
     }
 
     private int backoffMs(Progress record) {
-        return Math.min(plan.backoffMs() << (record.count - 1), ShareSimulation.MAX_BACKOFF_MS);
+        return plan.isFailingAfter(record.count)
+                ? ShareSimulation.MAX_BACKOFF_MS
+                : Math.min(plan.backoffMs() << (record.count - 1), ShareSimulation.MAX_BACKOFF_MS);
     }
 
     private void onAcquisition(
@@ -422,6 +500,16 @@ final class ShareInvariantChecker {
         }
     }
 
+    private void checkFailingRecordIsAlone(ShareResult.Polled result) {
+        var ranges = result.acquired().stream().flatMap(each -> each.ranges().stream()).toList();
+        if (ranges.stream().anyMatch(range -> plan.isFailingAfter(range.deliveryCount() - 1))) {
+            counters.failingDeliveries++;
+            if (ranges.size() > 1 || ranges.getFirst().firstOffset() < ranges.getFirst().lastOffset()) {
+                throw new InvariantViolation("ALONE", "a failing record was not alone in " + result);
+            }
+        }
+    }
+
     private void checkAcquirable(Progress record, int count) {
         require(
                 !record.isAccepted && !record.isArchiving,
@@ -434,6 +522,10 @@ final class ShareInvariantChecker {
                 "DELAY",
                 record,
                 "was acquired during its retry delay");
+        if (record.isReturned || record.isOrphaned) {
+            counters.returns++;
+            require(count <= maxCount(record) + 1, "ATTEMPT", record, "used an attempt although its worker did not fail");
+        }
         require(
                 (count > record.minCount || mayBeExtraAttempt(record, count))
                         && count <= Math.min(maxCount(record) + 1, plan.deliveryLimit()),
@@ -472,6 +564,9 @@ final class ShareInvariantChecker {
         counters.redeliveries += count > 1 ? 1 : 0;
         counters.expiredLocks += record.lockedUntilMs > 0 ? 1 : 0;
         record.holder = poll;
+        record.resumedBy.clear();
+        record.isOrphaned = false;
+        record.isReturned = false;
         record.mayBeRepeated = false;
         record.lockedUntilMs = nowMs + plan.lockMs();
         record.count = count;
@@ -480,6 +575,10 @@ final class ShareInvariantChecker {
         record.mayBeAccepted = false;
         record.mayBeRejected = false;
         locks.put(new Position(record.item.partition, record.item.offset), record);
+        // A delayed poll can arrive after its node was fenced.
+        if (!unfenced.contains(poll.session().incarnation())) {
+            record.minCount--;
+        }
     }
 
     private void onCopy(ShareTask.CopyDeadLetters task) {
@@ -513,7 +612,7 @@ final class ShareInvariantChecker {
     }
 
     private int maxCount(Progress record) {
-        return record.maxCountBase + unansweredPolls;
+        return record.maxCountBase + unansweredPolls - (record.isOrphaned ? 1 : 0);
     }
 
     private boolean isLocked(Progress record) {

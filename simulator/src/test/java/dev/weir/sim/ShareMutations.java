@@ -41,7 +41,7 @@ final class ShareMutations {
                                     "accepts the acknowledgement of another session",
                                     "ACK",
                                     "PartitionDeliveries",
-                                    "&& record.lock.holder.equals(holder)",
+                                    "|| !acknowledgement.matches(lock.status, holder.id)",
                                     "")
                             .withLikelySeed(46),
                     inShare(
@@ -99,6 +99,54 @@ final class ShareMutations {
                             "PartitionDeliveries",
                             "record.deliveryCount >= limit",
                             "record.deliveryCount >= limit - 1"),
+                    inShare(
+                            "discards a failing record although the group has no delivery limit",
+                            "LOST ORDER",
+                            "ShareGroupConfig",
+                            "hasDeadLetterTopic ? DEFAULT_LIMIT : NO_LIMIT",
+                            "DEFAULT_LIMIT"),
+                    inShare(
+                            "retries a failing record without the longest delay",
+                            "DELAY",
+                            "ShareGroupConfig",
+                            "if (isFailingAfter(deliveryCount, 0))",
+                            "if (false)"),
+                    inShare(
+                            "delivers a failing record together with others",
+                            "ALONE",
+                            "ShareGroupConfig",
+                            "Math.max(1, ordinaryAttempts() - 2)",
+                            "Math.max(1, deliveryLimit - 2)"),
+                    inShare(
+                            "uses an attempt when a worker stops in order",
+                            "ATTEMPT DEAD LOST",
+                            "LockHolder",
+                            "case STOPPED -> locks().forEach(RecordLock::returnRecords);",
+                            "case STOPPED -> locks().forEach(RecordLock::endUnacknowledged);"),
+                    inShare(
+                            "uses an attempt when a lock expires after its node has failed",
+                            "ATTEMPT DEAD LOST",
+                            "RecordLock",
+                            "holder.isInterrupted() || !context.isUnfenced(holder.id.incarnation())",
+                            "false"),
+                    inShare(
+                            "uses no attempt when a worker crashes",
+                            "COUNT",
+                            "LockHolder",
+                            "case FAILED -> locks().forEach(RecordLock::endUnacknowledged);",
+                            "case FAILED -> locks().forEach(RecordLock::returnRecords);"),
+                    inShare(
+                            "ends a gRPC worker's locks when its node fails",
+                            "HOLDER ACK",
+                            "LockHolder",
+                            "if (id.isKafka())",
+                            "if (true)"),
+                    inShare(
+                            "leaves a resumed lock with the session that has ended",
+                            "HOLDER ACK",
+                            "PartitionDeliveries",
+                            "this, holder, old.status",
+                            "this, old.holder, old.status"),
                     inShare(
                             "keeps truncated records",
                             "OFFSET",

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.service.coordinator.runtime.CoordinatorListener;
 import dev.weir.broker.service.group.core.GroupCoordinatorSettings;
 import dev.weir.broker.service.group.core.GroupEffect;
@@ -137,7 +138,9 @@ final class ShareSimulation extends CoordinatorSimulation {
                 plan.ordering() == ShareSimulationPlan.Ordering.KEY ? "key" : "none");
         configure(GroupConfigKeys.DEAD_LETTER_TOPIC, plan.hasDeadLetterTopic() ? "dead" : "");
         configure(GroupConfigKeys.SHARE_LOCK_DURATION_MS, plan.lockMs());
-        configure(GroupConfigKeys.SHARE_DELIVERY_COUNT_LIMIT, plan.deliveryLimit());
+        if (plan.explicitLimit() > 0) {
+            configure(GroupConfigKeys.SHARE_DELIVERY_COUNT_LIMIT, plan.explicitLimit());
+        }
         configure(GroupConfigKeys.SHARE_RETRY_BACKOFF_MS, plan.backoffMs());
         configure(GroupConfigKeys.SHARE_RETRY_BACKOFF_MAX_MS, MAX_BACKOFF_MS);
         configure(GroupConfigKeys.SHARE_MAX_RECORD_LOCKS, plan.maxLocks());
@@ -150,7 +153,7 @@ final class ShareSimulation extends CoordinatorSimulation {
             reset(partitions.getFirst(), 0);
         }
         for (int i = 0; i < plan.sessions(); i++) {
-            sessions.add(openSession());
+            sessions.add(openSession(null));
         }
         produce();
         new ShareFaultInjector(this).scheduleNext();
@@ -292,22 +295,30 @@ final class ShareSimulation extends CoordinatorSimulation {
         deadLettersFailUntilMs = engine.nowMs() + durationMs;
     }
 
-    private SimShareSession openSession() {
+    /// @param previous the session whose deliveries the worker resumes, if it uses gRPC
+    private SimShareSession openSession(@Nullable SimShareSession previous) {
         var node = randomNode();
-        var id =
-                new ShareSessionId(
-                        metadata().incarnation(node.id()), ++lastNumber, engine.chance(400));
+        boolean isKafka = previous == null ? engine.chance(400) : previous.isKafka();
+        var id = new ShareSessionId(metadata().incarnation(node.id()), ++lastNumber, isKafka);
         var session = new SimShareSession(this, node, id);
+        if (previous != null && !isKafka) {
+            session.resume(previous);
+        }
         session.start();
         return session;
     }
 
-    void replaceSession(int index, boolean sendsLastPoll) {
-        sessions.set(index, openSession()).close(sendsLastPoll);
+    /// @param end empty if the session's last poll is lost
+    void replaceSession(int index, Optional<SessionEnd> end, boolean resumes) {
+        sessions.set(index, openSession(resumes ? sessions.get(index) : null)).close(end);
     }
 
     void replaceSessionsOf(SimCoordinatorNode crashed) {
-        sessions.replaceAll(session -> session.node().equals(crashed) ? openSession() : session);
+        sessions.replaceAll(
+                session ->
+                        session.node().equals(crashed)
+                                ? openSession(engine.chance(600) ? session : null)
+                                : session);
     }
 
     /// Resets a partition's offset, and repeats that until it is confirmed.
@@ -488,7 +499,8 @@ final class ShareSimulation extends CoordinatorSimulation {
                                 image.brokers().all().stream()
                                         .filter(broker -> !broker.isFenced())
                                         .map(BrokerState::incarnation)
-                                        .collect(Collectors.toSet())));
+                                        .collect(Collectors.toSet()),
+                                engine.nowMs()));
             }
         }
 

@@ -8,6 +8,7 @@ import java.util.List;
 ///
 /// @param sessions the number of sessions that are open at once
 /// @param keys the number of distinct record keys
+/// @param explicitLimit the group's `share.delivery.count.limit`; 0 if it has none
 /// @param maxLocks the most acquired records of a partition
 /// @param maxPending the number of waiting records at which a partition pauses
 /// @param memoryBytes the coordinator's memory limit
@@ -23,7 +24,7 @@ record ShareSimulationPlan(
         Ordering ordering,
         boolean hasDeadLetterTopic,
         int lockMs,
-        int deliveryLimit,
+        int explicitLimit,
         int backoffMs,
         int maxLocks,
         int maxPending,
@@ -56,9 +57,9 @@ record ShareSimulationPlan(
                 sessions,
                 engine.pick(2, 6, 30),
                 Ordering.values()[engine.pick(0, 0, 1, 1, 1, 2)],
-                engine.chance(850),
+                engine.chance(650),
                 engine.pick(1_000, 3_000),
-                engine.pick(2, 3, 5, 8),
+                engine.pick(0, 0, 0, 2, 3, 5, 8),
                 engine.pick(0, 20, 300),
                 engine.pick(4, 2_000, 2_000),
                 engine.pick(5, 20_000, 20_000),
@@ -72,6 +73,19 @@ record ShareSimulationPlan(
                 engine.pick(30, 200, 500),
                 engine.pick(300, 800, 2_000),
                 List.copyOf(faults));
+    }
+
+    /// Returns the number of failures after which a record is given up.
+    int deliveryLimit() {
+        if (explicitLimit > 0) {
+            return explicitLimit;
+        }
+        return hasDeadLetterTopic ? 5 : Integer.MAX_VALUE;
+    }
+
+    /// Returns whether a record is retried alone, and at the longest delay, after these failures.
+    boolean isFailingAfter(int failures) {
+        return deliveryLimit() == Integer.MAX_VALUE && failures >= 5;
     }
 
     boolean hasUncleanElections() {

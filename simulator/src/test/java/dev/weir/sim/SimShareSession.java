@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import java.util.stream.Stream;
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.service.group.share.core.Acknowledgement;
 import dev.weir.broker.service.group.share.core.AcquiredRange;
 import dev.weir.broker.service.group.share.core.ShareDemand;
@@ -51,6 +53,14 @@ final class SimShareSession {
     private final int window;
     private final int maxBytes;
     private final List<Decision> decisions = new ArrayList<>();
+
+    /// The decisions of the poll in flight.
+    private List<Decision> unanswered = List.of();
+
+    /// The worker's last session that had started. Present until this one has resumed its locks.
+    private Optional<ShareSessionId> predecessor = Optional.empty();
+
+    private Optional<SessionEnd> end = Optional.empty();
     private long sequence;
     private long receivedSequence;
     private int memberEpoch;
@@ -73,19 +83,60 @@ final class SimShareSession {
         return node;
     }
 
+    boolean isKafka() {
+        return id.isKafka();
+    }
+
+    /// Takes over the worker's decisions from its previous session. Must precede [#start].
+    void resume(SimShareSession previous) {
+        predecessor = Optional.of(previous.predecessor.orElse(previous.id));
+        for (var each : Stream.concat(previous.unanswered.stream(), previous.decisions.stream()).toList()) {
+            var old = each.acknowledgement();
+            if (isFromWorker(old.type())) {
+                var resumed = resumed(old, old.firstOffset(), old.lastOffset(), old.type(), old.acquiredBy().orElse(previous.id));
+                simulation.history().addReadEpoch(resumed, each.leaderEpoch());
+                decisions.add(new Decision(each.dueMs(), each.sequence(), each.leaderEpoch(), resumed));
+            }
+        }
+    }
+
+    private static Acknowledgement resumed(
+            Acknowledgement old, long firstOffset, long lastOffset, Acknowledgement.Type type, ShareSessionId acquiredBy) {
+        return new Acknowledgement(old.partition(), firstOffset, lastOffset, type, old.deliveryCount(), old.delayMs(), old.reason(), old.pollSequence(), Optional.of(acquiredBy));
+    }
+
+    /// Returns one renewal for each resumed record, because any of their locks may have ended.
+    private List<Acknowledgement> renewals() {
+        var renewals = new ArrayList<Acknowledgement>();
+        for (var decision : decisions) {
+            var old = decision.acknowledgement();
+            for (long offset = old.firstOffset(); offset <= old.lastOffset(); offset++) {
+                renewals.add(resumed(old, offset, offset, Acknowledgement.Type.RENEW, old.acquiredBy().orElseThrow()));
+            }
+        }
+        return renewals;
+    }
+
+    private static boolean isFromWorker(Acknowledgement.Type type) {
+        return type != Acknowledgement.Type.UNDELIVERED && type != Acknowledgement.Type.GAP;
+    }
+
     void start() {
         if (simulation.plan().hasMembers()) {
             heartbeat();
         }
-        after(50, () -> fetch(false));
+        after(predecessor.isPresent() ? engine.pick(50, 50, 700, 2_000) : 50, () -> fetch(false));
     }
 
     /// Ends the session. Without a last poll, its locks remain until they expire.
-    void close(boolean sendsLastPoll) {
+    void close(Optional<SessionEnd> cause) {
         isClosed = true;
+        end = cause;
         step++;
-        if (sendsLastPoll) {
-            poll(takeDue());
+        if (cause.isPresent()) {
+            var due = predecessor.isPresent() ? List.<Acknowledgement>of() : takeDue();
+            predecessor = Optional.empty();
+            poll(due);
             simulation.call(node, heartbeatOf(-1), _ -> {});
         }
     }
@@ -129,6 +180,10 @@ final class SimShareSession {
     }
 
     private void fetch(boolean wasEmpty) {
+        if (predecessor.isPresent()) {
+            poll(renewals());
+            return;
+        }
         var due = takeDue();
         boolean hasCapacity = hasCapacity();
         if (!due.isEmpty() || (hasCapacity && !wasEmpty)) {
@@ -163,13 +218,13 @@ final class SimShareSession {
 
     private List<Acknowledgement> takeDue() {
         Predicate<Decision> isDue = decision -> decision.dueMs() <= engine.nowMs();
-        var due = decisions.stream().filter(isDue).map(Decision::acknowledgement).toList();
+        unanswered = decisions.stream().filter(isDue).toList();
         decisions.removeIf(isDue);
-        return due;
+        return unanswered.stream().map(Decision::acknowledgement).toList();
     }
 
     private ShareDemand demand() {
-        if (isClosed || !hasCapacity()) {
+        if (isClosed || predecessor.isPresent() || !hasCapacity()) {
             return ShareDemand.NONE;
         }
         var topics = new TreeSet<UUID>();
@@ -200,12 +255,13 @@ final class SimShareSession {
                         acknowledgements,
                         abandoned,
                         demand(),
-                        isClosed);
+                        predecessor,
+                        end);
         // A real session eventually gives up its acknowledgements too.
         Runnable retry =
                 () ->
                         poll(
-                                simulation.isFaulty() && engine.chance(50)
+                                simulation.isFaulty() && predecessor.isEmpty() && engine.chance(50)
                                         ? List.of()
                                         : acknowledgements);
         call(poll, result -> onPolled((ShareResult.Polled) result), retry);
@@ -215,10 +271,13 @@ final class SimShareSession {
     private void onPolled(ShareResult.Polled polled) {
         if (!isClosed) {
             receivedSequence = sequence;
+            boolean hasResumed = predecessor.isPresent();
+            predecessor = Optional.empty();
+            unanswered = List.of();
             for (var acquisition : polled.acquired()) {
                 acquisition.ranges().forEach(range -> read(acquisition, range));
             }
-            fetch(polled.acquired().isEmpty());
+            fetch(polled.acquired().isEmpty() && !hasResumed);
         }
     }
 
@@ -294,6 +353,11 @@ final class SimShareSession {
     private void process(TopicIdPartition partition, AcquiredRange range) {
         int workMs = simulation.isFaulty() ? engine.pick(0, 0, 20, 150) : 0;
         int lockMs = simulation.plan().lockMs();
+        // Failures at random would rarely hit one record five times.
+        if (simulation.isFaulty() && simulation.plan().isFailingAfter(5) && range.firstOffset() % 5 == 0) {
+            decide(workMs, partition, range, Acknowledgement.Type.RELEASE);
+            return;
+        }
         if (!simulation.isFaulty() || !engine.chance(simulation.plan().failurePerMille())) {
             decide(workMs, partition, range, Acknowledgement.Type.ACCEPT);
             return;
@@ -351,16 +415,14 @@ final class SimShareSession {
                         id.isKafka() ? 0 : sequence);
         int leaderEpoch = simulation.partition(partition).epoch();
         long dueMs = engine.nowMs() + afterMs;
-        boolean isFromWorker =
-                type != Acknowledgement.Type.UNDELIVERED && type != Acknowledgement.Type.GAP;
-        if (isFromWorker && isSequential()) {
+        if (isFromWorker(type) && isSequential()) {
             dueMs =
                     decisions.stream()
                             .filter(earlier -> earlier.sequence() < sequence)
                             .mapToLong(Decision::dueMs)
                             .reduce(dueMs, Math::max);
         }
-        if (isFromWorker) {
+        if (isFromWorker(type)) {
             simulation.history().addReadEpoch(acknowledgement, leaderEpoch);
         }
         decisions.add(new Decision(dueMs, sequence, leaderEpoch, acknowledgement));

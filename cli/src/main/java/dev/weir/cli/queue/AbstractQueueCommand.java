@@ -7,7 +7,7 @@ import picocli.CommandLine.Parameters;
 
 /// The base class of the `weir queue` commands that operate on one share group.
 abstract class AbstractQueueCommand extends ClientCommand {
-    @Parameters(paramLabel = "GROUP", description = "The name of the share group.")
+    @Parameters(index = "0", paramLabel = "GROUP", description = "The name of the share group.")
     private String group = "";
 
     final String group() {

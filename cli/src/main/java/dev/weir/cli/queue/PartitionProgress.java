@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.queue;
 
+import dev.weir.common.text.DisplayText;
 import dev.weir.api.v1.ShareGroupPartition;
 import dev.weir.common.text.TextEscaper;
 
@@ -51,7 +52,7 @@ record PartitionProgress(ShareGroupPartition state) {
     }
 
     /// Returns one line for each condition that needs an operator's attention.
-    List<String> warnings() {
+    List<String> warnings(String group) {
         var causes = new ArrayList<String>();
         if (state.hasStartOffset() && !state.hasBacklog()) {
             causes.add("the backlog is unknown: 'weir explain partition' checks the leader");
@@ -61,6 +62,14 @@ record PartitionProgress(ShareGroupPartition state) {
         }
         if (!state.getDeadLetterFailure().isEmpty()) {
             causes.add("dead letters cannot be written: " + state.getDeadLetterFailure());
+        }
+        if (state.getFailing() > 0) {
+            long offset = state.getFirstFailingOffset();
+            var position = "%s %d %d".formatted(state.getTopic(), state.getPartition(), offset);
+            var giveUp = DisplayText.command("weir queue give-up", group) + " " + position;
+            causes.add(
+                    "%d record(s) keep failing, from offset %d: fix the worker, set a dead-letter topic, or run: %s"
+                            .formatted(state.getFailing(), offset, giveUp));
         }
         if (!limit().isEmpty()) {
             causes.add("the delivery of new records is paused " + limit());

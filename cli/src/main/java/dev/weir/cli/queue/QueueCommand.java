@@ -30,6 +30,7 @@ public final class QueueCommand extends Subcommand.Group {
                 new Subcommand("list", ListGroups::new),
                 new Subcommand("describe", QueueDescribeCommand::new),
                 new Subcommand("receive", QueueReceiveCommand::new),
+                new Subcommand("give-up", QueueGiveUpCommand::new),
                 new Subcommand("resend", QueueResendCommand::new),
                 new Subcommand("reset-offsets", QueueResetCommand::new),
                 new Subcommand("delete-offsets", DeleteOffsets::new),

@@ -45,7 +45,7 @@ final class QueueDescribeCommand extends AbstractQueueCommand {
             print(described, partitions);
         }
         out().flush();
-        partitions.forEach(each -> each.warnings().forEach(this::warn));
+        partitions.forEach(each -> each.warnings(group()).forEach(this::warn));
         if (described.getMembersList().isEmpty()
                 && partitions.stream().anyMatch(each -> each.waiting().orElse(0) > 0)) {
             warn("records are waiting, but the group has no members: start a worker");

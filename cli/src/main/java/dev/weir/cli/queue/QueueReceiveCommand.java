@@ -33,9 +33,8 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /// The `weir queue receive` command, a worker that writes its records to standard output.
 ///
-/// Every delivery counts towards a record's delivery limit, so the command must not receive records
-/// that it will not print. It holds one record at a time, and stops receiving before it
-/// acknowledges the last one.
+/// It holds one record at a time, and stops receiving before it acknowledges the last one, so it
+/// receives no record that it will not print.
 @Command(
         name = "receive",
         description = {
@@ -77,8 +76,8 @@ final class QueueReceiveCommand extends AbstractQueueCommand {
             names = "--acknowledge",
             paramLabel = "TYPE",
             description =
-                    "accept (default) finishes each record, release retries it until the delivery"
-                            + " limit, and reject gives it up.")
+                    "accept (default) finishes each record, release has it retried, and reject"
+                            + " gives it up.")
     private Acknowledgement acknowledgement = Acknowledgement.ACCEPT;
 
     @Option(

@@ -25,7 +25,7 @@ class PartitionProgressTest {
 
         assertThat(progress.waiting()).hasValue(14);
         assertThat(progress.oldestAgeMs(1_000)).hasValue(600);
-        assertThat(progress.warnings()).isEmpty();
+        assertThat(progress.warnings("g")).isEmpty();
     }
 
     @Test
@@ -33,14 +33,14 @@ class PartitionProgressTest {
         var progress = new PartitionProgress(state.build());
 
         assertThat(progress.waiting()).isEmpty();
-        assertThat(progress.warnings()).singleElement().asString().contains("backlog is unknown");
+        assertThat(progress.warnings("g")).singleElement().asString().contains("backlog is unknown");
     }
 
     @Test
     void warnsOfDeletedRecordsThatCoordinatorHasNotCountedYet() {
         state.setTotalRemoved(4).getBacklogBuilder().setLogStartOffset(15).setLag(6);
 
-        assertThat(new PartitionProgress(state.build()).warnings())
+        assertThat(new PartitionProgress(state.build()).warnings("g"))
                 .singleElement()
                 .asString()
                 .startsWith("orders-0: 9 unfinished record(s) were deleted");

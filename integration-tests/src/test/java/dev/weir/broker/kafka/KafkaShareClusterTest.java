@@ -111,7 +111,7 @@ class KafkaShareClusterTest {
                     .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER.code());
             assertThat(partition(response).currentLeader().leaderId()).isEqualTo(2);
             assertThat(response.nodeEndpoints().find(2).port()).isEqualTo(cluster.node(2).port());
-            assertThat(atNew.acquire(2)).containsExactly("1#2");
+            assertThat(atNew.acquire(2)).containsExactly("1#1");
         }
     }
 

@@ -100,7 +100,7 @@ class KafkaShareSessionTest {
     }
 
     @Test
-    void disconnectAndLastRequestReleaseUnacknowledgedRecords() throws Exception {
+    void disconnectUsesAnAttemptButLastRequestDoesNot() throws Exception {
         queues.create("closed", 2);
         queues.configure("closed", "share.record.lock.duration.ms", "600000");
         try (var crashed = member("closed")) {
@@ -112,7 +112,7 @@ class KafkaShareSessionTest {
 
             closing.send(closing.request(2, 0, batch(0, 0, ACCEPT)).setShareSessionEpoch(-1));
 
-            assertThat(last.acquire(2)).containsExactly("1#3");
+            assertThat(last.acquire(2)).containsExactly("1#2");
             assertThat(closing.send(closing.request(1)).errorCode())
                     .isEqualTo(Errors.SHARE_SESSION_NOT_FOUND.code());
             assertThat(last.send(last.request(1).setShareSessionEpoch(100_000)).errorCode())
@@ -141,7 +141,7 @@ class KafkaShareSessionTest {
         try (var member = member("replaced")) {
             assertThat(member.acquire(1)).containsExactly("0#1");
             try (var _ = member.reconnect(cluster.node(1).port())) {
-                assertThat(member.acquire(1)).containsExactly("0#2");
+                assertThat(member.acquire(1)).containsExactly("0#1");
             }
             assertThat(member.acknowledge(batch(0, 0, ACCEPT))).isEqualTo(Errors.NONE);
         }

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc.share;
 
+import com.google.protobuf.ByteString;
+import dev.weir.api.v1.ReceiveResume;
+import dev.weir.broker.service.share.receive.Resumption;
+import dev.weir.broker.service.group.share.core.ShareSessionId;
 import dev.weir.api.v1.ReceiveRequest;
 import dev.weir.api.v1.ReceiveResponse;
 import dev.weir.api.v1.ReceiveStart;
@@ -52,6 +56,9 @@ final class GrpcReceiveStream implements StreamObserver<ReceiveRequest>, Receive
 
     private boolean isRejected;
 
+    /// Set before the stream's thread starts.
+    private boolean isResumable;
+
     GrpcReceiveStream(
             ServerCallStreamObserver<ReceiveResponse> call,
             RequestContext caller,
@@ -90,7 +97,9 @@ final class GrpcReceiveStream implements StreamObserver<ReceiveRequest>, Receive
                         start.getMaxUnacknowledged(),
                         start.getClientId(),
                         start.getProcessingTimeoutMs(),
-                        start.getDecode());
+                        start.getDecode(),
+                        start.hasResume() ? Optional.of(decode(start.getResume())) : Optional.empty());
+        isResumable = start.hasResume();
         // A client does not read the next deliveries while it processes one.
         activity.allowUnreadResponses(true);
         var stream = service.start(caller, options, silence, this);
@@ -101,6 +110,12 @@ final class GrpcReceiveStream implements StreamObserver<ReceiveRequest>, Receive
             call.request(Math.min(extraRequests, MAX_EXTRA_REQUESTS));
         }
         return stream;
+    }
+
+    private static Resumption decode(ReceiveResume resume) {
+        return Resumption.decode(
+                resume.getToken().asReadOnlyByteBuffer(),
+                resume.getLocksList().stream().map(ByteString::asReadOnlyByteBuffer).toList());
     }
 
     private void reject(ApiError error) {
@@ -159,11 +174,14 @@ final class GrpcReceiveStream implements StreamObserver<ReceiveRequest>, Receive
     }
 
     @Override
-    public void sendStarted(String memberId, int heartbeatIntervalMs) {
+    public void sendStarted(String memberId, int heartbeatIntervalMs, ShareSessionId session) {
         var response = ReceiveResponse.newBuilder();
         response.getStartedBuilder()
                 .setMemberId(memberId)
                 .setHeartbeatIntervalMs(heartbeatIntervalMs);
+        if (isResumable) {
+            response.getStartedBuilder().setResumeToken(ByteString.copyFrom(Resumption.encode(session)));
+        }
         call.onNext(response.build());
     }
 
@@ -171,13 +189,15 @@ final class GrpcReceiveStream implements StreamObserver<ReceiveRequest>, Receive
     public void send(ReceiveUpdate update, LongConsumer charge) {
         var builder = ReceiveResponse.newBuilder().setLockDurationMs(update.lockDurationMs());
         for (var delivery : update.deliveries()) {
+            var lock = delivery.lock();
             builder.addDeliveries(
                     ShareDelivery.newBuilder()
                             .setDeliveryId(delivery.id())
                             .setTopic(delivery.topic())
-                            .setPartition(delivery.partition())
+                            .setPartition(lock.partition().partition())
                             .setRecord(RecordProtos.wrap(delivery.record()))
-                            .setDeliveryCount(delivery.deliveryCount()));
+                            .setDeliveryCount(lock.deliveryCount())
+                            .setLock(isResumable ? ByteString.copyFrom(lock.encode()) : ByteString.EMPTY));
         }
         for (var outcome : update.outcomes()) {
             var error = outcome.error();

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc.share;
 
+import dev.weir.api.v1.GiveUpRecordResponse;
+import dev.weir.api.v1.GiveUpRecordRequest;
 import dev.weir.api.v1.DeleteShareOffsetsRequest;
 import dev.weir.api.v1.DeleteShareOffsetsResponse;
 import dev.weir.api.v1.DescribeShareGroupRequest;
@@ -109,6 +111,21 @@ public final class ShareGrpcHandler extends ShareGroupServiceGrpc.ShareGroupServ
                         DeleteShareOffsetsResponse.newBuilder()
                                 .addAllFailures(ShareAdminMessages.encodeFailures(errors))
                                 .build());
+    }
+
+    @Override
+    public void giveUpRecord(
+            GiveUpRecordRequest request, StreamObserver<GiveUpRecordResponse> responseObserver) {
+        calls.execute(
+                responseObserver,
+                caller ->
+                        admin.giveUp(
+                                request.getGroup(),
+                                request.getTopic(),
+                                request.getPartition(),
+                                request.getOffset(),
+                                caller),
+                (Boolean isGivenUp) -> GiveUpRecordResponse.newBuilder().setGivenUp(isGivenUp).build());
     }
 
     @Override

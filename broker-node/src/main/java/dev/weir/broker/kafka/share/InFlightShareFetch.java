@@ -41,7 +41,7 @@ import java.util.UUID;
 ///
 /// Any node could serve any partition, but the records would then cross the network twice. Unless
 /// it is a gateway, a node therefore refers the client to the leader. It still applies the
-/// acknowledgements in that request. It then releases the session's other records of the partition,
+/// acknowledgements in that request. It then returns the session's other records of the partition,
 /// because clients discard the acknowledgements that they have for a former leader.
 ///
 /// Not thread-safe: used only on the connection's event loop.

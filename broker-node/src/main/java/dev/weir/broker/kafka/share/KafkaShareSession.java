@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.share;
 
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.broker.foundation.error.ApiError;
@@ -115,7 +116,7 @@ final class KafkaShareSession {
     }
 
     /// Ends the session as [ShareSession#close] does. Idempotent.
-    CompletableFuture<Void> close() {
+    CompletableFuture<Void> close(SessionEnd cause) {
         onClosed.accept(this);
         long releasedBytes;
         synchronized (this) {
@@ -126,6 +127,6 @@ final class KafkaShareSession {
         if (releasedBytes > 0) {
             memory.release(releasedBytes);
         }
-        return records.close();
+        return records.close(cause);
     }
 }

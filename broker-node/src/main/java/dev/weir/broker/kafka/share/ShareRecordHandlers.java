@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.share;
 
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
 import dev.weir.broker.foundation.security.RequestContext;
@@ -109,12 +110,12 @@ record ShareRecordHandlers(
                                 cause -> {
                                     var failure = ShareFailure.ofSession(cause);
                                     if (failure.endsSession()) {
-                                        var _ = session.close();
+                                        var _ = session.close(SessionEnd.INTERRUPTED);
                                     }
                                     return fail(request, failure, call);
                                 });
         return isLast
-                ? response.thenCompose(last -> session.close().thenApply(_ -> last))
+                ? response.thenCompose(last -> session.close(SessionEnd.STOPPED).thenApply(_ -> last))
                 : response;
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.share;
 
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.kafka.KafkaCall;
@@ -39,7 +40,7 @@ public final class ShareSessionRegistry {
         @Override
         public void close() {
             for (var session : sessions) {
-                var _ = session.close();
+                var _ = session.close(SessionEnd.FAILED);
             }
         }
     }
@@ -86,7 +87,7 @@ public final class ShareSessionRegistry {
         opened.add(session);
         var replaced = sessions.put(key, session);
         if (replaced != null) {
-            var _ = replaced.close();
+            var _ = replaced.close(SessionEnd.STOPPED);
         }
         return session;
     }

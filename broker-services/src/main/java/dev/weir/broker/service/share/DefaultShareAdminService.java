@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share;
 
+import dev.weir.broker.service.share.model.ShareApiErrors;
 import dev.weir.broker.cluster.routing.LeaderRequest;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
@@ -304,6 +305,36 @@ public final class DefaultShareAdminService implements ShareAdminService {
                 .thenCompose(raised -> groupService.resetShareOffsets(group, raised, caller))
                 .thenRun(onReset)
                 .thenApply(_ -> errors);
+    }
+
+    @Override
+    public CompletableFuture<Boolean> giveUp(
+            String group, String topic, int partition, long offset, RequestContext caller) {
+        var request =
+                LeaderRequest.of(
+                        () -> giveUpLocally(group, topic, partition, offset, caller),
+                        (nodeId, context) ->
+                                remote.giveUp(nodeId, group, topic, partition, offset, context));
+        return router.authorize(caller, Operation.READ, group)
+                .thenCompose(
+                        _ -> router.call(group, groups.targetOfExisting(group), caller, request));
+    }
+
+    private CompletableFuture<Boolean> giveUpLocally(
+            String group, String topic, int partition, long offset, RequestContext caller) {
+        return CompletableFuture.supplyAsync(
+                        () -> new ReadableTopics(groups, caller).require(topic).partition(partition),
+                        Runnable::run)
+                .thenCompose(id -> router.submitLocal(group, new ShareEvent.GiveUp(id, offset), caller))
+                .thenApply(
+                        before ->
+                                switch (((ShareResult.Inspected) before).state()) {
+                                    case AVAILABLE, BLOCKED, ACQUIRED, DELAYED -> true;
+                                    case ARCHIVING, FINISHED -> false;
+                                    case NOT_STARTED, NOT_ADMITTED ->
+                                            throw new ApiException(
+                                                    ShareApiErrors.notReached(topic, partition, offset));
+                                });
     }
 
     @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share;
 
+import java.util.function.BooleanSupplier;
 import dev.weir.broker.cluster.routing.LeaderRequest;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
@@ -29,6 +30,7 @@ public final class DefaultShareService implements ShareService {
     private final ShareLogReader logs;
     private final WaitingCallLimiter waits;
     private final MemoryBudget sessionMemory;
+    private final BooleanSupplier isNodeStopping;
     private final AtomicLong sessionCount = new AtomicLong();
 
     /// @param incarnation the id with which this run of the node is registered
@@ -37,7 +39,9 @@ public final class DefaultShareService implements ShareService {
             ShareRouter router,
             ShareLogReader logs,
             WaitingCallLimiter waits,
-            MemoryBudget sessionMemory) {
+            MemoryBudget sessionMemory,
+            BooleanSupplier isNodeStopping) {
+        this.isNodeStopping = isNodeStopping;
         this.incarnation = incarnation;
         this.router = router;
         this.logs = logs;
@@ -113,6 +117,7 @@ public final class DefaultShareService implements ShareService {
         return new DefaultShareSession(
                 new SessionPoller(router, waits, group, memberId, id),
                 logs,
-                sessionMemory.forOwner(caller.owner()));
+                sessionMemory.forOwner(caller.owner()),
+                isNodeStopping);
     }
 }

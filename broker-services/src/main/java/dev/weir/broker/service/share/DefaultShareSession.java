@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share;
 
+import java.util.function.BooleanSupplier;
+import dev.weir.broker.service.group.share.core.ShareSessionId;
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.broker.foundation.error.ApiError;
@@ -18,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /// A client's session in a share group, on the node that the client is connected to. It runs one
-/// [SessionFetch] at a time, and releases the session's locks after the last one. Thread-safe.
+/// [SessionFetch] at a time, and reports the session's end after the last one. Thread-safe.
 final class DefaultShareSession implements ShareSession {
 
     private static final long SESSION_BYTES = 4_096;
@@ -27,23 +30,31 @@ final class DefaultShareSession implements ShareSession {
     private final SessionPoller poller;
     private final ShareLogReader logs;
     private final MemoryBudget budget;
+    private final BooleanSupplier isNodeStopping;
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
     @GuardedBy("this")
     private @Nullable SessionFetch current;
 
+    /// Null while the session is open.
     @GuardedBy("this")
-    private boolean isClosed;
+    private @Nullable SessionEnd closeCause;
 
     @GuardedBy("this")
     private long chargedBytes;
 
     /// @throws ApiException `SUBSCRIPTION_LIMIT` if the session does not fit into `budget`
-    DefaultShareSession(SessionPoller poller, ShareLogReader logs, MemoryBudget budget) {
+    DefaultShareSession(SessionPoller poller, ShareLogReader logs, MemoryBudget budget, BooleanSupplier isNodeStopping) {
         this.poller = poller;
+        this.isNodeStopping = isNodeStopping;
         this.logs = logs;
         this.budget = budget;
         chargeFor(ShareDemand.NONE);
+    }
+
+    @Override
+    public ShareSessionId id() {
+        return poller.id();
     }
 
     @Override
@@ -78,7 +89,7 @@ final class DefaultShareSession implements ShareSession {
 
     @GuardedBy("this")
     private void requireIdle() {
-        if (isClosed) {
+        if (closeCause != null) {
             throw new ApiException(
                     ApiError.of(
                             ErrorReason.UNKNOWN_MEMBER,
@@ -116,8 +127,8 @@ final class DefaultShareSession implements ShareSession {
         } finally {
             synchronized (this) {
                 current = null;
-                if (isClosed) {
-                    end();
+                if (closeCause != null) {
+                    end(closeCause);
                 }
             }
         }
@@ -131,11 +142,13 @@ final class DefaultShareSession implements ShareSession {
     }
 
     @Override
-    public synchronized CompletableFuture<Void> close() {
-        if (!isClosed) {
-            isClosed = true;
+    public synchronized CompletableFuture<Void> close(SessionEnd cause) {
+        if (closeCause == null) {
+            // A stopping node closes connections, which must not look like crashes of their workers.
+            boolean isInterrupted = cause != SessionEnd.STOPPED && isNodeStopping.getAsBoolean();
+            closeCause = isInterrupted ? SessionEnd.INTERRUPTED : cause;
             if (current == null) {
-                end();
+                end(closeCause);
             } else {
                 current.cancel();
             }
@@ -144,12 +157,12 @@ final class DefaultShareSession implements ShareSession {
     }
 
     @GuardedBy("this")
-    private void end() {
+    private void end(SessionEnd cause) {
         long bytes = chargedBytes;
         BlockingSteps.start(
                 () -> {
                     try {
-                        poller.releaseAll();
+                        poller.end(cause);
                     } finally {
                         budget.release(bytes);
                         ended.complete(null);

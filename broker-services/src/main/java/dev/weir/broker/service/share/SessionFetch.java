@@ -157,6 +157,7 @@ final class SessionFetch {
                             next,
                             isLast ? request.abandoned() : Collections.emptySortedSet(),
                             isLast && !cancelled.isDone() ? demand : ShareDemand.NONE,
+                            isLast ? request.predecessor() : Optional.empty(),
                             caller);
             if (reply.isPresent()) {
                 acknowledgements.settle(reply.get(), poller.group());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share;
 
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.cluster.routing.LeaderRequest;
 import dev.weir.broker.cluster.routing.LeaderRequest.Retry;
 import dev.weir.broker.foundation.error.ApiError;
@@ -90,6 +91,10 @@ final class SessionPoller {
         this.id = id;
     }
 
+    ShareSessionId id() {
+        return id;
+    }
+
     String group() {
         return group;
     }
@@ -124,6 +129,7 @@ final class SessionPoller {
             List<Acknowledgement> acknowledgements,
             SortedSet<TopicIdPartition> abandoned,
             ShareDemand demand,
+            Optional<ShareSessionId> predecessor,
             RequestContext caller) {
         long received = receivedSequence;
         var reply =
@@ -137,7 +143,8 @@ final class SessionPoller {
                                         acknowledgements,
                                         abandoned,
                                         demand,
-                                        false),
+                                        predecessor,
+                                        Optional.empty()),
                         !acknowledgements.isEmpty(),
                         caller,
                         POLL_TIMEOUT_MS);
@@ -150,7 +157,7 @@ final class SessionPoller {
 
     /// Gives back some of the records of `reply`, and returns whether that was confirmed.
     boolean giveBack(Reply reply, List<Acknowledgement> records, RequestContext caller) {
-        return send(withoutDemand(reply.sequence(), records, false), true, caller, POLL_TIMEOUT_MS)
+        return send(withoutDemand(reply.sequence(), records, Optional.empty()), true, caller, POLL_TIMEOUT_MS)
                 .isPresent();
     }
 
@@ -160,7 +167,7 @@ final class SessionPoller {
     }
 
     /// Ends the session. It acts as the node, because the client may have lost its permissions.
-    void releaseAll() {
+    void end(SessionEnd cause) {
         if (lastSequence.get() == 0) {
             return;
         }
@@ -168,7 +175,7 @@ final class SessionPoller {
         try {
             var _ =
                     send(
-                            withoutDemand(receivedSequence, List.of(), true),
+                            withoutDemand(receivedSequence, List.of(), Optional.of(cause)),
                             true,
                             node,
                             RELEASE_TIMEOUT_MS);
@@ -178,7 +185,7 @@ final class SessionPoller {
     }
 
     private LongFunction<ShareEvent.Poll> withoutDemand(
-            long received, List<Acknowledgement> acknowledgements, boolean isLast) {
+            long received, List<Acknowledgement> acknowledgements, Optional<SessionEnd> end) {
         return sequence ->
                 new ShareEvent.Poll(
                         id,
@@ -188,7 +195,8 @@ final class SessionPoller {
                         acknowledgements,
                         Collections.emptySortedSet(),
                         ShareDemand.NONE,
-                        isLast);
+                        Optional.empty(),
+                        end);
     }
 
     /// @param changesLocks whether the poll acknowledges or releases records. Otherwise it is not

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.internal.admin;
 
+import dev.weir.api.v1.GiveUpRecordRequest;
 import dev.weir.api.v1.DeleteShareOffsetsRequest;
 import dev.weir.api.v1.DescribeShareGroupRequest;
 import dev.weir.api.v1.DescribeShareGroupResponse;
@@ -74,6 +75,20 @@ record DefaultShareGroupAdmin(RetryingRpcClient rpc) implements ShareGroupAdmin 
                         ShareGroupServiceGrpc::newBlockingStub,
                         stub -> stub.deleteShareOffsets(request));
         throwFirst(response.getFailuresList());
+    }
+
+    @Override
+    public boolean giveUp(String group, TopicPartition partition, long offset) {
+        var request =
+                GiveUpRecordRequest.newBuilder()
+                        .setGroup(group)
+                        .setTopic(partition.topic())
+                        .setPartition(partition.partition())
+                        .setOffset(offset)
+                        .build();
+        return rpc.mutateIdempotently(
+                        ShareGroupServiceGrpc::newBlockingStub, stub -> stub.giveUpRecord(request))
+                .getGivenUp();
     }
 
     @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share;
 
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import static dev.weir.broker.TestTransactionalProducer.CALLER;
 import static dev.weir.broker.service.group.share.core.Acknowledgement.Type.ACCEPT;
 import static dev.weir.broker.service.group.share.core.Acknowledgement.Type.RELEASE;
@@ -185,7 +186,7 @@ class ShareServiceTest {
             var waiting = second.fetch(List.of(), 10, 30_000);
 
             var last = first.fetch(List.of(held.getFirst().as(ACCEPT)), 10, 30_000);
-            first.session().close().join();
+            first.session().close(SessionEnd.FAILED).join();
 
             assertThat(last.join().acknowledgementErrors()).isEmpty();
             assertThat(TestShareMember.recordsOf(waiting.join()))

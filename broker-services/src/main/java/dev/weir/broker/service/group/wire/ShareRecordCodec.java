@@ -97,7 +97,8 @@ final class ShareRecordCodec {
                                     .setDeadLettered(header.totals().deadLettered())
                                     .setDiscarded(header.totals().discarded())
                                     .setRemoved(header.totals().removed())
-                                    .setLastRemovalMs(header.lastRemovalMs()));
+                                    .setLastRemovalMs(header.lastRemovalMs())
+                                    .setLastDiscardMs(header.lastDiscardMs()));
             case ShareRecord.Page page -> value.setPage(encodePage(page));
         }
         return value.build();
@@ -117,6 +118,7 @@ final class ShareRecordCodec {
                             .setEndsBatch(run.endsBatch())
                             .addAllKeyHashes(run.keyHashes())
                             .setDeliveries(range.deliveryCount())
+                            .setReturns(range.returns())
                             .setRefusals(range.refusals());
             switch (range.status()) {
                 case Status.Waiting _ -> {}
@@ -231,7 +233,8 @@ final class ShareRecordCodec {
                         header.getLastLoss() > 0),
                 header.getOrdered(),
                 totals,
-                header.getLastRemovalMs());
+                header.getLastRemovalMs(),
+                header.getLastDiscardMs());
     }
 
     private static List<ShareRecord.Range> decodeRanges(ShareStateValue.Page page)
@@ -262,7 +265,7 @@ final class ShareRecordCodec {
                         case ARCHIVE_REASON -> new Status.Archiving(range.getArchiveReason());
                     };
             ranges.add(
-                    new ShareRecord.Range(run, range.getDeliveries(), range.getRefusals(), status));
+                    new ShareRecord.Range(run, range.getDeliveries(), range.getReturns(), range.getRefusals(), status));
             endOffset = run.firstOffset() + run.count();
         }
         return ranges;

@@ -45,6 +45,13 @@ public interface ShareAdminService {
     CompletableFuture<SortedMap<Integer, ApiError>> resetOffsets(
             String group, List<StartOffset> offsets, RequestContext caller);
 
+    /// Treats an unfinished record as rejected. Requires `READ` on the group and the topic.
+    ///
+    /// @return false if the record was already finished or given up. Fails with
+    ///   `INVALID_RECORD_STATE` if the group has not reached it
+    CompletableFuture<Boolean> giveUp(
+            String group, String topic, int partition, long offset, RequestContext caller);
+
     /// Deletes the state of topics. Requires `DELETE` on the group and `READ` on the topics.
     ///
     /// @return as for [#resetOffsets]

@@ -54,6 +54,14 @@ public final class ShareApiErrors {
                         + " partition");
     }
 
+    /// Returns the error for giving up a record that the group has not examined.
+    public static ApiError notReached(String topic, int partition, long offset) {
+        return ApiError.of(
+                ErrorReason.INVALID_RECORD_STATE,
+                "offset %d of %s-%d was not given up, because the group has not reached it; check the offset with 'weir queue describe'"
+                        .formatted(offset, topic, partition));
+    }
+
     /// Returns the error for an acknowledgement that may have been applied.
     public static ApiError unconfirmed(String group) {
         return ApiError.of(

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share.model;
 
+import dev.weir.broker.service.group.share.core.ShareEvent;
+import dev.weir.broker.service.group.share.core.ShareSessionId;
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
 import dev.weir.broker.foundation.security.RequestContext;
@@ -25,13 +28,25 @@ public interface ShareSession {
 
     /// The parameters of a fetch.
     ///
-    /// @param abandoned the partitions whose remaining locks are released
+    /// @param abandoned the partitions whose remaining records are returned
+    /// @param predecessor see [ShareEvent.Poll]
     /// @param maxWaitMs how long to wait if nothing can be acquired; 0 not to wait
     record Request(
             List<Acknowledgement> acknowledgements,
             SortedSet<TopicIdPartition> abandoned,
             ShareDemand demand,
-            int maxWaitMs) {}
+            int maxWaitMs,
+            Optional<ShareSessionId> predecessor) {
+
+        /// Creates a request that replaces no earlier session.
+        public Request(
+                List<Acknowledgement> acknowledgements,
+                SortedSet<TopicIdPartition> abandoned,
+                ShareDemand demand,
+                int maxWaitMs) {
+            this(acknowledgements, abandoned, demand, maxWaitMs, Optional.empty());
+        }
+    }
 
     /// The result of a fetch.
     ///
@@ -62,6 +77,9 @@ public interface ShareSession {
             List<AcquiredRange> ranges,
             long pollSequence) {}
 
+    /// Returns the id under which the coordinator knows this session.
+    ShareSessionId id();
+
     /// Applies acknowledgements, and acquires and reads records. Requires `READ` on the group and
     /// the topics. The caller applies the byte-rate quota.
     ///
@@ -83,8 +101,8 @@ public interface ShareSession {
     /// Makes the current fetch, if there is one, complete without waiting for further records.
     void wakeUp();
 
-    /// Ends the session and releases its locks, after the acknowledgements in flight. Idempotent.
+    /// Ends the session, after the acknowledgements in flight. Only the first call has an effect.
     ///
-    /// @return completes when the release is committed or has been given up; never fails
-    CompletableFuture<Void> close();
+    /// @return completes when the end is committed or has been given up; never fails
+    CompletableFuture<Void> close(SessionEnd cause);
 }

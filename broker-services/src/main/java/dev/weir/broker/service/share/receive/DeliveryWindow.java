@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share.receive;
 
+import dev.weir.broker.service.group.share.core.ShareSessionId;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
@@ -46,15 +47,17 @@ final class DeliveryWindow {
     ///
     /// @param firstId the first delivery id of the fetch that acquired them
     /// @param renewal identifies their last renewal; 0 if there was none
+    /// @param acquiredBy see [Acknowledgement]
     private record LockGroup(
             TopicIdPartition partition,
             int deliveryCount,
             long pollSequence,
             long firstId,
-            long renewal) {
+            long renewal,
+            Optional<ShareSessionId> acquiredBy) {
 
         LockGroup withRenewal(long next) {
-            return new LockGroup(partition, deliveryCount, pollSequence, firstId, next);
+            return new LockGroup(partition, deliveryCount, pollSequence, firstId, next, acquiredBy);
         }
     }
 
@@ -68,7 +71,8 @@ final class DeliveryWindow {
                             Integer.MAX_VALUE,
                             group.pollSequence,
                             group.firstId,
-                            group.renewal),
+                            group.renewal,
+                            group.acquiredBy),
                     offset);
         }
     }
@@ -114,6 +118,28 @@ final class DeliveryWindow {
         this.limit = limit;
     }
 
+    /// Adds the deliveries of earlier streams, with the ids from 1. Any of their locks may have
+    /// ended, so no two share an acknowledgement.
+    synchronized void resume(List<Resumption.Lock> locks) {
+        for (var lock : locks) {
+            var group =
+                    new LockGroup(
+                            lock.partition(),
+                            lock.deliveryCount(),
+                            lock.pollSequence(),
+                            ++lastId,
+                            0,
+                            Optional.of(lock.session()));
+            held.put(lastId, new RecordLock(group, lock.offset()));
+        }
+    }
+
+    /// Queues a renewal of every delivery that is held.
+    synchronized void renewAll() {
+        List.copyOf(held.keySet())
+                .forEach(id -> acknowledge(DeliveryAcknowledgement.of(id, Acknowledgement.Type.RENEW)));
+    }
+
     /// Invalidates the earlier deliveries of the offsets that a fetch has acquired again. After an
     /// unclean election, such an offset can have another record with the same delivery count, which
     /// a late acknowledgement must not finish.
@@ -136,7 +162,7 @@ final class DeliveryWindow {
     }
 
     /// Assigns delivery ids to the records of one fetch.
-    synchronized List<ReceiveUpdate.Delivery> add(List<AcquiredRecords.Entry> records) {
+    synchronized List<ReceiveUpdate.Delivery> add(ShareSessionId session, List<AcquiredRecords.Entry> records) {
         var deliveries = new ArrayList<ReceiveUpdate.Delivery>(records.size());
         long firstId = lastId + 1;
         for (var entry : records) {
@@ -146,15 +172,20 @@ final class DeliveryWindow {
                             entry.deliveryCount(),
                             entry.pollSequence(),
                             firstId,
-                            0);
+                            0,
+                            Optional.empty());
             held.put(++lastId, new RecordLock(group, entry.record().offset()));
             deliveries.add(
                     new ReceiveUpdate.Delivery(
                             lastId,
                             entry.topic(),
-                            entry.partition().partition(),
                             entry.record(),
-                            entry.deliveryCount()));
+                            new Resumption.Lock(
+                                    session,
+                                    entry.pollSequence(),
+                                    entry.partition(),
+                                    entry.record().offset(),
+                                    entry.deliveryCount())));
         }
         return deliveries;
     }
@@ -202,7 +233,7 @@ final class DeliveryWindow {
         queued.clear();
         lastRenewal += submitted.size();
         return new Submission(
-                submitted.stream().map(DeliveryWindow::merge).toList(), limit - held.size());
+                submitted.stream().map(DeliveryWindow::merge).toList(), Math.max(0, limit - held.size()));
     }
 
     private static Acknowledgement merge(List<Queued> run) {
@@ -215,7 +246,8 @@ final class DeliveryWindow {
                 first.lock.group.deliveryCount,
                 first.decision.delayMs(),
                 first.decision.reason(),
-                first.lock.group.pollSequence);
+                first.lock.group.pollSequence,
+                first.lock.group.acquiredBy);
     }
 
     /// Records the results of the submitted acknowledgements.
@@ -229,6 +261,11 @@ final class DeliveryWindow {
                 outcomes.put(key, new ReceiveUpdate.Outcome(key.deliveryId, key.isRenewal, error));
             }
         }
+        submitted.clear();
+    }
+
+    /// Drops the submitted acknowledgements without a result.
+    synchronized void discardSubmitted() {
         submitted.clear();
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share.receive;
 
+import java.util.Optional;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.TopicErrors;
@@ -16,13 +17,15 @@ import java.util.List;
 ///   is replaced by 1
 /// @param processingTimeoutMs see [MemberLiveness#processingTimeoutMs]
 /// @param decodes whether to add the JSON of the keys and values that have a schema
+/// @param resumption present if the client continues its deliveries after a stream breaks
 public record ReceiveOptions(
         String group,
         List<String> topics,
         int maxUnacknowledged,
         String clientId,
         int processingTimeoutMs,
-        boolean decodes) {
+        boolean decodes,
+        Optional<Resumption> resumption) {
 
     /// Applies the defaults.
     ///
@@ -43,5 +46,19 @@ public record ReceiveOptions(
         topics = List.copyOf(topics);
         maxUnacknowledged = Math.max(1, maxUnacknowledged);
         processingTimeoutMs = MemberLiveness.processingTimeoutMs(processingTimeoutMs);
+        // A client also lists the deliveries whose acknowledgements are not confirmed yet.
+        int resumed = resumption.map(each -> each.locks().size()).orElse(0);
+        if (resumed > 2 * maxUnacknowledged) {
+            throw new ApiException(
+                    ApiError.badField(
+                            "start.resume.locks",
+                            "must have at most twice max_unacknowledged entries (%d), not %d"
+                                    .formatted(2 * maxUnacknowledged, resumed)));
+        }
+    }
+
+    /// Returns the deliveries that the client brings from earlier streams.
+    List<Resumption.Lock> resumedLocks() {
+        return resumption.map(Resumption::locks).orElse(List.of());
     }
 }

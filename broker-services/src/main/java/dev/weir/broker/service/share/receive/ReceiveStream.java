@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share.receive;
 
+import dev.weir.broker.service.group.share.core.ShareSessionId;
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
@@ -37,8 +39,11 @@ import java.util.function.LongConsumer;
 /// for as many records as the client can take after them, so both share one commit. A fetch waits
 /// for records only if it has no acknowledgements, whose confirmation it would delay.
 ///
+/// A stream that resumes deliveries renews their locks before it starts, and acquires nothing until
+/// then. The client therefore has to name only the last stream that it has seen start.
+///
 /// However the stream ends, it first submits the acknowledgements that it has received. Then it
-/// releases its remaining locks and leaves the group. [MemberLiveness] ends it if the client hangs.
+/// reports a [SessionEnd] and leaves the group. [MemberLiveness] ends it if the client hangs.
 ///
 /// Thread-safe. The public methods do not block; they wake the stream's own virtual thread.
 public final class ReceiveStream implements OpenStreamRegistry.Stream {
@@ -51,8 +56,8 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
         /// [ReceiveStream#wake] when it has.
         boolean isReady();
 
-        /// Reports that the member has joined its group.
-        void sendStarted(String memberId, int heartbeatIntervalMs);
+        /// Reports that the member has joined its group, and has resumed its deliveries.
+        void sendStarted(String memberId, int heartbeatIntervalMs, ShareSessionId session);
 
         /// Encodes and sends an update.
         ///
@@ -79,11 +84,12 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
 
     private record Fetch(
             ShareSession.Request request,
+            boolean resumes,
             FetchMemoryLimiter.Lease batches,
             CompletableFuture<ShareSession.Response> response) {}
 
     /// @param error null if the client has ended the stream
-    private record EndReason(@Nullable ApiError error) {}
+    private record EndReason(@Nullable ApiError error, SessionEnd cause) {}
 
     private final ReceiveService service;
     private final RequestContext caller;
@@ -103,6 +109,7 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
     private List<Acknowledgement> omitted = List.of();
     private @Nullable Fetch inFlight;
     private int lockDurationMs;
+    private boolean isResuming;
     private boolean hasStarted;
     private boolean isDrained;
 
@@ -124,6 +131,8 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
                         caller,
                         this::onTimeout);
         this.window = new DeliveryWindow(options.maxUnacknowledged());
+        window.resume(options.resumedLocks());
+        isResuming = predecessor().isPresent() || !options.resumedLocks().isEmpty();
         this.allowance =
                 new ResponseAllowance(service.resources, caller, this::wake, this::resetIfUnread);
         this.membership =
@@ -167,23 +176,29 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
     /// Ends the stream after its client has gone.
     public void cancel() {
         isCancelled = true;
-        end(null);
+        end(null, lostClient());
         allowance.onTransportClosed();
     }
 
     /// Ends the stream normally, because the client sends no more requests.
     public void halfClose() {
-        end(null);
+        end(null, SessionEnd.STOPPED);
     }
 
     /// Ends the stream with `error`. Does nothing if it is already ending.
     public void fail(ApiError error) {
-        end(error);
+        end(
+                error,
+                switch (error.reason()) {
+                    case SESSION_TIMED_OUT -> lostClient();
+                    case PROCESSING_TIMED_OUT, INVALID_REQUEST -> SessionEnd.FAILED;
+                    default -> SessionEnd.INTERRUPTED;
+                });
     }
 
     @Override
     public void stop() {
-        end(StreamErrors.stopping());
+        fail(StreamErrors.stopping());
     }
 
     /// Makes the stream check whether it can continue.
@@ -201,9 +216,18 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
         }
     }
 
-    private void end(@Nullable ApiError error) {
+    /// A crash of the client looks like a failure of the network.
+    private SessionEnd lostClient() {
+        return options.resumption().isPresent() ? SessionEnd.DISCONNECTED : SessionEnd.FAILED;
+    }
+
+    private Optional<ShareSessionId> predecessor() {
+        return options.resumption().flatMap(Resumption::predecessor);
+    }
+
+    private void end(@Nullable ApiError error, SessionEnd cause) {
         liveness.close();
-        end.compareAndSet(null, new EndReason(error));
+        end.compareAndSet(null, new EndReason(error, cause));
         wake();
     }
 
@@ -232,7 +256,7 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
         } catch (RuntimeException | Error e) {
             error = Failures.toError("the Receive stream", e);
         }
-        end(error);
+        end(error, SessionEnd.INTERRUPTED);
         if (!isCancelled) {
             if (error != null) {
                 service.recordRejection(caller, error);
@@ -242,7 +266,8 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
     }
 
     private void close(ShareSession session) {
-        var released = session.close();
+        var reason = end.get();
+        var released = session.close(reason == null ? SessionEnd.INTERRUPTED : reason.cause());
         if (inFlight != null) {
             inFlight.batches.close();
         }
@@ -259,12 +284,12 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
         while (true) {
             // Read first, so that the acknowledgements that preceded the end are seen below.
             var endReason = end.get();
-            if (endReason == null) {
-                reportStart();
-            }
-            completeFetchIfDone();
+            completeFetchIfDone(session);
             while (window.hasOutcomes() && (endReason != null || responder.isReady())) {
                 send(List.of(), MAX_OUTCOMES_PER_UPDATE);
+            }
+            if (endReason == null) {
+                reportStart(session);
             }
             if (isDraining && !isDrained && !isCancelled) {
                 isDrained = true;
@@ -287,11 +312,12 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
         }
     }
 
-    private void reportStart() {
-        if (!hasStarted && membership.hasStarted() && !isCancelled) {
+    private void reportStart(ShareSession session) {
+        boolean hasResumed = !isResuming && !window.hasOutcomes();
+        if (!hasStarted && membership.hasStarted() && hasResumed && !isCancelled) {
             hasStarted = true;
             responder.sendStarted(
-                    membership.memberId(), MemberLiveness.heartbeatIntervalMs(caller));
+                    membership.memberId(), MemberLiveness.heartbeatIntervalMs(caller), session.id());
         }
     }
 
@@ -304,28 +330,34 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
     }
 
     private void startFetch(ShareSession session, boolean canSend) {
+        // The join comes first, because it creates the group again if that was deleted.
+        boolean resumes = isResuming && membership.hasStarted() && !isEnding();
+        if (resumes) {
+            window.renewAll();
+        }
         var submission = window.submit();
         var acknowledgements = new ArrayList<>(submission.acknowledgements());
         acknowledgements.addAll(omitted);
         omitted = List.of();
         var demand = canSend ? demand(submission.capacity()) : ShareDemand.NONE;
-        if (acknowledgements.isEmpty() && demand.maxRecords() == 0) {
+        if (acknowledgements.isEmpty() && demand.maxRecords() == 0 && !resumes) {
             return;
         }
-        boolean mayWait = acknowledgements.isEmpty() && !allowance.hasReservation();
+        boolean mayWait = acknowledgements.isEmpty() && !resumes && !allowance.hasReservation();
         var request =
                 new ShareSession.Request(
                         acknowledgements,
                         Collections.emptySortedSet(),
                         demand,
-                        mayWait ? ShareLimits.MAX_WAIT_MS : 0);
+                        mayWait ? ShareLimits.MAX_WAIT_MS : 0,
+                        resumes ? predecessor() : Optional.empty());
         var batches = service.batchMemory.lease(caller.owner());
         // This thread must stay free only to end a wait for records.
         var response =
                 mayWait
                         ? session.fetch(request, caller, batches)
                         : session.fetchBlocking(request, caller, batches);
-        inFlight = new Fetch(request, batches, response);
+        inFlight = new Fetch(request, resumes, batches, response);
         var _ = response.whenComplete((_, _) -> wake());
     }
 
@@ -342,7 +374,7 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
                 topics, Collections.emptySortedSet(), capacity, allowance.maxFetchBytes(), false);
     }
 
-    private void completeFetchIfDone() {
+    private void completeFetchIfDone(ShareSession session) {
         var fetch = inFlight;
         if (fetch == null || !fetch.response.isDone()) {
             return;
@@ -352,13 +384,21 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
             if (fetch.response.isCompletedExceptionally()) {
                 onFetchFailed(Failures.toError("the share fetch", fetch.response.exceptionNow()));
             } else {
-                onFetched(fetch.request, fetch.response.resultNow());
+                var response = fetch.response.resultNow();
+                if (fetch.resumes) {
+                    onResumed(response);
+                }
+                onFetched(response);
+                if (fetch.request.demand().maxRecords() > 0) {
+                    deliver(session.id(), response.deliveries());
+                }
             }
         }
     }
 
     private void onFetchFailed(ApiError error) {
         window.complete(_ -> Optional.of(error));
+        isResuming = false;
         if (error.reason() == ErrorReason.UNKNOWN_GROUP) {
             // The member has expired, and its group was deleted. Joining creates the group again.
             membership.suspend(membership.topicIds(), nowMs());
@@ -367,10 +407,20 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
         }
     }
 
-    private void onFetched(ShareSession.Request request, ShareSession.Response response) {
+    private void onResumed(ShareSession.Response response) {
+        isResuming = response.unavailable().isPresent();
+        if (isResuming) {
+            // The renewals are repeated, so the client must not take their failures as final.
+            window.discardSubmitted();
+        } else if (!options.resumedLocks().isEmpty()) {
+            liveness.onDelivery(options.resumedLocks().size(), options.processingTimeoutMs());
+        }
+    }
+
+    private void onFetched(ShareSession.Response response) {
         window.complete(index -> Optional.ofNullable(response.acknowledgementErrors().get(index)));
         lockDurationMs = response.lockDurationMs();
-        // Ending the stream instead would release its records, and use up their attempts.
+        // Ending the stream instead would keep its records from being acknowledged.
         response.unavailable()
                 .filter(_ -> !isEnding() && responder.isReady())
                 .ifPresent(responder::sendUnavailable);
@@ -385,12 +435,9 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
         if (!unknownTopics.isEmpty()) {
             membership.suspend(unknownTopics, nowMs());
         }
-        if (request.demand().maxRecords() > 0) {
-            deliver(response.deliveries());
-        }
     }
 
-    private void deliver(List<ShareSession.Delivery> fetched) {
+    private void deliver(ShareSessionId session, List<ShareSession.Delivery> fetched) {
         window.invalidateReacquired(fetched);
         var records =
                 wantsRecords()
@@ -403,7 +450,7 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
         omitted = records.omitted();
         if (!records.entries().isEmpty()) {
             decoding.onDelivered();
-            var deliveries = window.add(records.entries());
+            var deliveries = window.add(session, records.entries());
             liveness.onDelivery(deliveries.getLast().id(), options.processingTimeoutMs());
             // A record of the maximum size leaves no space for errors within gRPC's message limit.
             boolean isLarge = records.memoryBytes() > 2L * AcquiredRecords.MAX_BYTES;

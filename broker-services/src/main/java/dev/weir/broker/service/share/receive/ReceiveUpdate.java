@@ -18,7 +18,7 @@ public record ReceiveUpdate(List<Delivery> deliveries, List<Outcome> outcomes, i
     /// @param id numbered from 1 on each stream
     /// @param record shares no memory with its batch
     public record Delivery(
-            long id, String topic, int partition, ResponseRecord record, int deliveryCount) {}
+            long id, String topic, ResponseRecord record, Resumption.Lock lock) {}
 
     /// The result of an acknowledgement.
     ///

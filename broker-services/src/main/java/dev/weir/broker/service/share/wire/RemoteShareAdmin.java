@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share.wire;
 
+import dev.weir.api.v1.GiveUpRecordResponse;
+import dev.weir.api.v1.GiveUpRecordRequest;
 import dev.weir.api.v1.DeleteShareOffsetsRequest;
 import dev.weir.api.v1.DescribeShareGroupRequest;
 import dev.weir.api.v1.ListShareGroupsRequest;
@@ -59,6 +61,20 @@ public record RemoteShareAdmin(PeerClient peers) {
                 ShareGroupServiceGrpc.getResetShareOffsetsMethod(),
                 request.build(),
                 response -> ShareAdminMessages.decodeFailures(response.getFailuresList()));
+    }
+
+    /// See [ShareAdminService#giveUp].
+    public CompletableFuture<Boolean> giveUp(
+            int nodeId, String group, String topic, int partition, long offset, RequestContext caller) {
+        var request =
+                GiveUpRecordRequest.newBuilder()
+                        .setGroup(group)
+                        .setTopic(topic)
+                        .setPartition(partition)
+                        .setOffset(offset)
+                        .build();
+        var method = ShareGroupServiceGrpc.getGiveUpRecordMethod();
+        return peers.call(nodeId, caller, method, request, GiveUpRecordResponse::getGivenUp);
     }
 
     /// See [ShareAdminService#deleteOffsets].

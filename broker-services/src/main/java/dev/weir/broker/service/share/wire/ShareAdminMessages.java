@@ -185,7 +185,12 @@ public final class ShareAdminMessages {
                         .setLimit(encodeLimit(state.limit()))
                         .setScanFailure(state.scanFailure())
                         .setDeadLetterFailure(state.deadLetterFailure())
-                        .setLastRemovalMs(state.lastRemovalMs());
+                        .setLastRemovalMs(state.lastRemovalMs())
+                        .setLastDiscardMs(state.lastDiscardMs())
+                        .setFailing(state.failing().count());
+        if (state.failing().count() > 0) {
+            partition.setFirstFailingOffset(state.failing().firstOffset());
+        }
         if (state.nextOffset() >= 0) {
             partition.setStartOffset(state.startOffset()).setNextOffset(state.nextOffset());
         }
@@ -215,7 +220,12 @@ public final class ShareAdminMessages {
                 decodeLimit(partition.getLimit()),
                 partition.getScanFailure(),
                 partition.getDeadLetterFailure(),
-                partition.getLastRemovalMs());
+                partition.getLastRemovalMs(),
+                partition.getLastDiscardMs(),
+                partition.hasFirstFailingOffset()
+                        ? new ShareGroupSnapshot.Failing(
+                                partition.getFailing(), partition.getFirstFailingOffset())
+                        : ShareGroupSnapshot.Failing.NONE);
     }
 
     private static SharePartitionLimit encodeLimit(ShareGroupSnapshot.Limit limit) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share.wire;
 
+import dev.weir.api.internal.v1.ShareSessionEnd;
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.api.internal.v1.GroupPartitionKey;
 import dev.weir.api.internal.v1.SaveResendOffsetRequest;
 import dev.weir.api.internal.v1.ShareAckMessage;
@@ -65,6 +67,8 @@ public final class ShareEventMessages {
                         .setReceivedSequence(event.receivedSequence())
                         .setDemand(encode(event.demand()))
                         .setLast(event.isLast());
+        event.end().ifPresent(end -> message.setEnd(encode(end)));
+        event.predecessor().ifPresent(id -> message.setPredecessor(encode(id)));
         event.acknowledgements().forEach(each -> message.addAcknowledgements(encode(each)));
         event.abandoned().forEach(id -> message.addAbandoned(ShareLogMessages.encode(id)));
         return message.build();
@@ -143,6 +147,15 @@ public final class ShareEventMessages {
                 .build();
     }
 
+    private static ShareSessionEnd encode(SessionEnd end) {
+        return switch (end) {
+            case FAILED -> ShareSessionEnd.SHARE_SESSION_END_UNSPECIFIED;
+            case STOPPED -> ShareSessionEnd.SHARE_SESSION_END_STOPPED;
+            case DISCONNECTED -> ShareSessionEnd.SHARE_SESSION_END_DISCONNECTED;
+            case INTERRUPTED -> ShareSessionEnd.SHARE_SESSION_END_INTERRUPTED;
+        };
+    }
+
     private static ShareDemandMessage encode(ShareDemand demand) {
         var message =
                 ShareDemandMessage.newBuilder()
@@ -164,7 +177,9 @@ public final class ShareEventMessages {
                     case GAP -> ShareAckType.SHARE_ACK_TYPE_GAP;
                     case UNDELIVERED -> ShareAckType.SHARE_ACK_TYPE_UNDELIVERED;
                 };
-        return ShareAckMessage.newBuilder()
+        var message = ShareAckMessage.newBuilder();
+        each.acquiredBy().ifPresent(id -> message.setAcquiredBy(encode(id)));
+        return message
                 .setPartition(ShareLogMessages.encode(each.partition()))
                 .setFirstOffset(each.firstOffset())
                 .setLastOffset(each.lastOffset())
@@ -199,7 +214,10 @@ public final class ShareEventMessages {
                 message.getAcknowledgementsList().stream().map(ShareEventMessages::decode).toList(),
                 partitions(message.getAbandonedList()),
                 decode(message.getDemand()),
-                message.getLast());
+                message.hasPredecessor()
+                        ? Optional.of(decode(message.getPredecessor()))
+                        : Optional.empty(),
+                message.getLast() ? Optional.of(decode(message.getEnd())) : Optional.empty());
     }
 
     /// Decodes a wait.
@@ -260,6 +278,15 @@ public final class ShareEventMessages {
                 TopicRefs.id(message.getIncarnation()), message.getNumber(), message.getKafka());
     }
 
+    private static SessionEnd decode(ShareSessionEnd end) {
+        return switch (end) {
+            case SHARE_SESSION_END_UNSPECIFIED, UNRECOGNIZED -> SessionEnd.FAILED;
+            case SHARE_SESSION_END_STOPPED -> SessionEnd.STOPPED;
+            case SHARE_SESSION_END_DISCONNECTED -> SessionEnd.DISCONNECTED;
+            case SHARE_SESSION_END_INTERRUPTED -> SessionEnd.INTERRUPTED;
+        };
+    }
+
     private static ShareDemand decode(ShareDemandMessage message) {
         var topics = new TreeSet<UUID>();
         message.getTopicsList().forEach(id -> topics.add(TopicRefs.id(id)));
@@ -294,7 +321,10 @@ public final class ShareEventMessages {
                 message.getDeliveryCount(),
                 message.getDelayMs(),
                 message.getReason(),
-                message.getPollSequence());
+                message.getPollSequence(),
+                message.hasAcquiredBy()
+                        ? Optional.of(decode(message.getAcquiredBy()))
+                        : Optional.empty());
     }
 
     private static SortedSet<TopicIdPartition> partitions(List<GroupPartitionKey> keys) {

@@ -106,7 +106,9 @@ class ShareProblemTrackerTest {
                         Limit.NONE,
                         "",
                         "",
-                        0);
+                        0,
+                        0,
+                        ShareGroupSnapshot.Failing.NONE);
         var member = new Member("m", 1, "", "", "", List.of("jobs"), 0);
         var group =
                 new ShareGroupSnapshot(
@@ -138,7 +140,9 @@ class ShareProblemTrackerTest {
                         limit,
                         failure,
                         "",
-                        lastRemovalMs);
+                        lastRemovalMs,
+                        0,
+                        ShareGroupSnapshot.Failing.NONE);
         var member = new Member("m", 1, "", "", "", List.of("jobs"), 100);
         var group =
                 new ShareGroupSnapshot(

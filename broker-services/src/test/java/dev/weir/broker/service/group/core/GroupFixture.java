@@ -142,7 +142,7 @@ public final class GroupFixture {
                 new BrokerRegistration(
                         nodeId,
                         incarnation,
-                        1,
+                        nodeId,
                         new Endpoint("127.0.0.1", 1),
                         new Endpoint("127.0.0.1", 2),
                         Optional.empty(),
@@ -151,19 +151,19 @@ public final class GroupFixture {
                         1);
         image =
                 image.with(
-                        List.of(new BrokerRegistered(registration), new BrokerUnfenced(nodeId, 1)));
+                        List.of(new BrokerRegistered(registration), new BrokerUnfenced(nodeId, nodeId)));
         shard.onMetadataChanged(image, time());
         drain();
     }
 
     void fenceNode(int nodeId) {
-        image = image.with(List.of(new BrokerFenced(nodeId, 1)));
+        image = image.with(List.of(new BrokerFenced(nodeId, nodeId)));
         shard.onMetadataChanged(image, time());
         drain();
     }
 
     void unfenceNode(int nodeId) {
-        image = image.with(List.of(new BrokerUnfenced(nodeId, 1)));
+        image = image.with(List.of(new BrokerUnfenced(nodeId, nodeId)));
         shard.onMetadataChanged(image, time());
         drain();
     }

@@ -77,6 +77,7 @@ class ShareDeliveryTest {
 
     @Test
     void closingWithoutAcknowledgementDoublesTheDelayUntilTheDeliveryLimit() {
+        group.configure("share.delivery.count.limit", 5);
         group.append(1, 1);
 
         for (int count = 1; count <= 5; count++) {
@@ -255,16 +256,6 @@ class ShareDeliveryTest {
         first.acquire(1);
         first.acknowledge(RELEASE, 0, 0);
         assertThat(group.state().scanFailure()).isEmpty();
-    }
-
-    @Test
-    void fencingANodeReleasesItsLocks() {
-        group.append(1, 1);
-        first.acquire(1);
-
-        group.coordinator.fenceNode(1);
-
-        assertThat(group.inspect(0).state()).isEqualTo(RecordState.DELAYED);
     }
 
     @Test

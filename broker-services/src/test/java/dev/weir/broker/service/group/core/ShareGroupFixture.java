@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.core;
 
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.service.group.share.core.Acknowledgement;
@@ -84,13 +85,20 @@ final class ShareGroupFixture {
         final ShareSessionId id;
         long sequence;
         long receivedSequence;
+        List<TopicIdPartition> abandoned = List.of();
+        Optional<ShareSessionId> predecessor = Optional.empty();
 
-        private Session(boolean isKafka) {
-            id = new ShareSessionId(NODE, ++sessionCount, isKafka);
+        private Session(UUID node, boolean isKafka) {
+            id = new ShareSessionId(node, ++sessionCount, isKafka);
         }
 
         ShareResult.Polled poll(
                 ShareDemand demand, boolean isLast, Acknowledgement... acknowledgements) {
+            return poll(demand, isLast ? Optional.of(SessionEnd.FAILED) : Optional.empty(), acknowledgements);
+        }
+
+        private ShareResult.Polled poll(
+                ShareDemand demand, Optional<SessionEnd> end, Acknowledgement... acknowledgements) {
             sequence++;
             var poll =
                     new ShareEvent.Poll(
@@ -99,9 +107,10 @@ final class ShareGroupFixture {
                             sequence,
                             receivedSequence,
                             List.of(acknowledgements),
-                            new TreeSet<>(),
+                            new TreeSet<>(abandoned),
                             demand,
-                            isLast);
+                            predecessor,
+                            end);
             receivedSequence = sequence;
             return (ShareResult.Polled) call(poll);
         }
@@ -129,8 +138,13 @@ final class ShareGroupFixture {
             return send(new ShareEvent.Await(id, demand(1, false), ShareLimits.MAX_WAIT_MS));
         }
 
+        /// Ends the session as a crash of its worker does.
         void close() {
-            poll(ShareDemand.NONE, true);
+            end(SessionEnd.FAILED);
+        }
+
+        void end(SessionEnd cause) {
+            poll(ShareDemand.NONE, Optional.of(cause));
         }
     }
 
@@ -174,11 +188,15 @@ final class ShareGroupFixture {
     }
 
     Session grpcSession() {
-        return new Session(false);
+        return grpcSessionOn(NODE);
+    }
+
+    Session grpcSessionOn(UUID node) {
+        return new Session(node, false);
     }
 
     Session kafkaSession() {
-        return new Session(true);
+        return new Session(NODE, true);
     }
 
     /// Appends records whose keys repeat after `keyCount` offsets.

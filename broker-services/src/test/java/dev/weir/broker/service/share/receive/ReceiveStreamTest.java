@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share.receive;
 
+import dev.weir.broker.service.group.share.core.ShareSessionId;
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import static dev.weir.broker.service.group.share.core.Acknowledgement.Type.ACCEPT;
 import static dev.weir.broker.service.group.share.core.Acknowledgement.Type.RENEW;
 import static dev.weir.testkit.Await.await;
@@ -68,6 +70,7 @@ class ReceiveStreamTest {
     private final Transport transport = new Transport();
     private final InMemorySchemas schemas = new InMemorySchemas();
     private boolean decodes;
+    private Optional<Resumption> resumption = Optional.empty();
     private ReceiveStream stream;
 
     @AfterEach
@@ -256,7 +259,7 @@ class ReceiveStreamTest {
                         Clock.SYSTEM,
                         15_000,
                         schemas.decoders());
-        var options = new ReceiveOptions("g", List.of("t"), maxUnacknowledged, "", 0, decodes);
+        var options = new ReceiveOptions("g", List.of("t"), maxUnacknowledged, "", 0, decodes, resumption);
         stream =
                 service.start(
                         TestCallers.ANONYMOUS,
@@ -318,6 +321,7 @@ class ReceiveStreamTest {
         volatile boolean blocks;
         volatile Fetch current;
         volatile boolean isClosed;
+        volatile SessionEnd closeCause;
 
         @Override
         public boolean isEnabled() {
@@ -362,7 +366,13 @@ class ReceiveStreamTest {
         public void wakeUp() {}
 
         @Override
-        public CompletableFuture<Void> close() {
+        public ShareSessionId id() {
+            return new ShareSessionId(PARTITION.topicId(), 1, false);
+        }
+
+        @Override
+        public CompletableFuture<Void> close(SessionEnd cause) {
+            closeCause = cause;
             isClosed = true;
             return CompletableFuture.completedFuture(null);
         }
@@ -373,6 +383,7 @@ class ReceiveStreamTest {
         final BlockingQueue<Optional<ApiError>> ends = new LinkedBlockingQueue<>();
         final BlockingQueue<ApiError> unavailable = new LinkedBlockingQueue<>();
         volatile boolean isReading = true;
+        volatile boolean hasStarted;
         private volatile boolean isReady = true;
 
         @Override
@@ -381,7 +392,9 @@ class ReceiveStreamTest {
         }
 
         @Override
-        public void sendStarted(String memberId, int heartbeatIntervalMs) {}
+        public void sendStarted(String memberId, int heartbeatIntervalMs, ShareSessionId session) {
+            hasStarted = true;
+        }
 
         @Override
         public void send(ReceiveUpdate update, LongConsumer charge) {

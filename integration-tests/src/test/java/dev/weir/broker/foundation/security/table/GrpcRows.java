@@ -301,6 +301,7 @@ record GrpcRows(SecretTopicCluster cluster) {
                                 ShareGroupServiceGrpc.getDeleteShareOffsetsMethod(),
                                 "group: '" + cluster.emptyShareGroup + "' topics: '{topic}'")
                         .with(ROUTED),
+                request(ShareGroupServiceGrpc.getGiveUpRecordMethod(), active + " topic: '{topic}' offset: 1000000").with(ROUTED),
                 request(ShareGroupServiceGrpc.getResendDeadLettersMethod(), active).with(ROUTED));
     }
 

@@ -109,6 +109,7 @@ final class Requirements {
                 grpc("ShareGroupService/DescribeShareGroup", "DESCRIBE group").note(VISIBLE_TOPICS),
                 grpc("ShareGroupService/ResetShareOffsets", "READ group", "READ topic"),
                 grpc("ShareGroupService/DeleteShareOffsets", "DELETE group", "READ topic"),
+                grpc("ShareGroupService/GiveUpRecord", "READ group", "READ topic"),
                 grpc("ShareGroupService/ResendDeadLetters", "READ group")
                         .note(
                                 "Also needs `READ` on the dead-letter topic, and `WRITE` on the"

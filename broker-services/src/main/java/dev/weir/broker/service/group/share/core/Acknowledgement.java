@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.share.core;
 
+import java.util.Optional;
 import dev.weir.common.TopicIdPartition;
 
 /// A session's decision about consecutive records that it has acquired.
@@ -13,6 +14,8 @@ import dev.weir.common.TopicIdPartition;
 ///   failed read, if any; otherwise empty
 /// @param pollSequence the poll that acquired the records, or 0 for any. After a loss of records,
 ///   the offset and the delivery count alone can also match a lock that the session never received
+/// @param acquiredBy the session of that poll, if the worker has resumed the records from an
+///   earlier session. A renewal then moves their lock to the sender
 public record Acknowledgement(
         TopicIdPartition partition,
         long firstOffset,
@@ -21,7 +24,8 @@ public record Acknowledgement(
         int deliveryCount,
         int delayMs,
         String reason,
-        long pollSequence) {
+        long pollSequence,
+        Optional<ShareSessionId> acquiredBy) {
 
     /// Selects the group's retry delay.
     public static final int DEFAULT_DELAY = -1;
@@ -42,6 +46,19 @@ public record Acknowledgement(
         UNDELIVERED
     }
 
+    /// Creates an acknowledgement of records that the sender has acquired itself.
+    public Acknowledgement(
+            TopicIdPartition partition,
+            long firstOffset,
+            long lastOffset,
+            Type type,
+            int deliveryCount,
+            int delayMs,
+            String reason,
+            long pollSequence) {
+        this(partition, firstOffset, lastOffset, type, deliveryCount, delayMs, reason, pollSequence, Optional.empty());
+    }
+
     /// Creates an acknowledgement that names no poll.
     public Acknowledgement(
             TopicIdPartition partition,
@@ -60,9 +77,10 @@ public record Acknowledgement(
         return new Acknowledgement(partition, firstOffset, lastOffset, type, 0, DEFAULT_DELAY, "");
     }
 
-    /// Returns whether this can refer to records that the poll with this sequence number acquired.
-    boolean matchesPoll(long sequence) {
-        return pollSequence == 0 || pollSequence == sequence;
+    /// Returns whether this can refer to the records of a lock, if `sender` has sent it.
+    boolean matches(ShareRecord.Status.Acquired lock, ShareSessionId sender) {
+        return lock.session().equals(acquiredBy.orElse(sender))
+                && (pollSequence == 0 || pollSequence == lock.sequence());
     }
 
     /// Returns whether this is a consumer's decision that does not name its delivery.
@@ -84,6 +102,7 @@ public record Acknowledgement(
                 deliveryCount,
                 delayMs,
                 truncated,
-                pollSequence);
+                pollSequence,
+                acquiredBy);
     }
 }

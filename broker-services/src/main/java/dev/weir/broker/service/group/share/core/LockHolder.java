@@ -15,6 +15,9 @@ final class LockHolder {
 
     final ShareSessionId id;
 
+    /// Empty until a poll or a stored lock has named the member.
+    String memberId = "";
+
     /// Null for a gRPC session, and until a poll or a stored lock has named the member.
     MemberVerifications.@Nullable Proofs proofs;
 
@@ -22,6 +25,7 @@ final class LockHolder {
     private int isolatedLocks;
     private long lastSequence;
     private boolean hasEnded;
+    private boolean isInterrupted;
 
     LockHolder(ShareSessionId id) {
         this.id = id;
@@ -33,12 +37,18 @@ final class LockHolder {
             return false;
         }
         lastSequence = poll.sequence();
-        hasEnded = poll.isLast();
+        // A node that was paused sends its last polls after the workers have left it.
+        isInterrupted &= poll.isLast();
         return true;
     }
 
     boolean hasEnded() {
         return hasEnded;
+    }
+
+    /// Returns whether the session's node, and not its worker, is why its locks are not renewed.
+    boolean isInterrupted() {
+        return isInterrupted;
     }
 
     boolean holdsIsolatedRecord() {
@@ -54,7 +64,7 @@ final class LockHolder {
         locks.add(lock);
         isolatedLocks += lock.isIsolated ? 1 : 0;
         // After a failover, the stored locks are the only evidence of earlier polls.
-        lastSequence = Math.max(lastSequence, lock.status.sequence());
+        lastSequence = Math.max(lastSequence, lock.sequence());
     }
 
     void remove(RecordLock lock) {
@@ -64,12 +74,27 @@ final class LockHolder {
 
     /// Takes back what later polls have acquired, because their responses were lost.
     void undoLocksAfter(long receivedSequence) {
-        while (!locks.isEmpty() && locks.last().status.sequence() > receivedSequence) {
+        while (!locks.isEmpty() && locks.last().sequence() > receivedSequence) {
             locks.last().undo();
         }
     }
 
-    void releaseAll() {
-        locks().forEach(RecordLock::release);
+    /// Ends the session. No later poll of it has an effect.
+    void end(SessionEnd cause) {
+        hasEnded = true;
+        switch (cause) {
+            case STOPPED -> locks().forEach(RecordLock::returnRecords);
+            case FAILED -> locks().forEach(RecordLock::endUnacknowledged);
+            case DISCONNECTED -> {}
+            case INTERRUPTED -> interrupt();
+        }
+    }
+
+    /// Applies [SessionEnd#INTERRUPTED]. A node that is fenced only briefly continues its sessions.
+    void interrupt() {
+        isInterrupted = true;
+        if (id.isKafka()) {
+            locks().forEach(RecordLock::returnRecords);
+        }
     }
 }

@@ -46,6 +46,7 @@ final class LockHolders {
     /// Like [#use(ShareSessionId)], for a session whose member id is known.
     LockHolder use(ShareSessionId id, String memberId) {
         var holder = use(id);
+        holder.memberId = memberId;
         if (id.isKafka() && holder.proofs == null) {
             holder.proofs = context.verifications.retain(memberId);
         }
@@ -64,11 +65,20 @@ final class LockHolders {
         }
     }
 
-    /// Releases the locks of the sessions on all other node incarnations.
-    void releaseExceptOn(Set<UUID> incarnations) {
+    /// Ends a session that its worker has replaced, and returns its remaining records.
+    void endReplaced(ShareSessionId id) {
+        var session = sessions.get(id);
+        if (session != null) {
+            session.holder.end(SessionEnd.STOPPED);
+        }
+    }
+
+    /// Interrupts the open sessions on all other node incarnations.
+    void interruptExceptOn(Set<UUID> incarnations) {
         for (var session : sessions.values()) {
-            if (!incarnations.contains(session.holder.id.incarnation())) {
-                session.holder.releaseAll();
+            var holder = session.holder;
+            if (!holder.hasEnded() && !incarnations.contains(holder.id.incarnation())) {
+                holder.interrupt();
             }
         }
     }
@@ -78,7 +88,7 @@ final class LockHolders {
         var counts = new HashMap<String, Integer>();
         for (var session : sessions.values()) {
             for (var lock : session.holder.locks()) {
-                counts.merge(lock.status.memberId(), lock.size(), Integer::sum);
+                counts.merge(session.holder.memberId, lock.size(), Integer::sum);
             }
         }
         return counts;

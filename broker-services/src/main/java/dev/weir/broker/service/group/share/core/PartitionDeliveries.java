@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.share.core;
 
+import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.Failing;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.Totals;
 import dev.weir.broker.service.group.share.core.ShareRecord.Status;
 import dev.weir.broker.service.group.share.core.ShareResult.RecordState;
@@ -19,11 +20,16 @@ import java.util.function.Function;
 ///       └─ delayed ◀┘                                    (released, or the lock has ended)
 /// ```
 ///
+/// A delivery that *fails* uses one of the record's attempts. One that is *returned* does not,
+/// because the worker did not fail; see [SessionEnd].
+///
 /// Not thread-safe.
 final class PartitionDeliveries {
 
     private static final Status.Archiving REJECTED =
             new Status.Archiving("rejected by the consumer");
+    private static final Status.Archiving GIVEN_UP =
+            new Status.Archiving("given up by an operator");
 
     final TopicIdPartition id;
     final ReadFailures readFailures;
@@ -38,6 +44,7 @@ final class PartitionDeliveries {
     private long discarded;
     private long removed;
     private long lastRemovalMs;
+    private long lastDiscardMs;
     private long chargedBytes;
 
     /// The lowest offset that a reader has found missing since the last scan. The next scan shows
@@ -59,6 +66,7 @@ final class PartitionDeliveries {
         discarded = header.totals().discarded();
         removed = header.totals().removed();
         lastRemovalMs = header.lastRemovalMs();
+        lastDiscardMs = header.lastDiscardMs();
         delayTimer = context.timers.create(this::endDelays);
         unverified = new UnverifiedMembers(context, validation, header);
     }
@@ -69,6 +77,23 @@ final class PartitionDeliveries {
 
     long lastRemovalMs() {
         return lastRemovalMs;
+    }
+
+    long lastDiscardMs() {
+        return lastDiscardMs;
+    }
+
+    /// Visits all unfinished records, whose number the memory budget bounds.
+    Failing failing() {
+        var offsets =
+                records.byOffset.values().stream()
+                        .filter(record -> record.state != RecordState.ARCHIVING)
+                        .filter(record -> context.config.isFailingAfter(record.failures(), record.returns))
+                        .mapToLong(record -> record.offset)
+                        .summaryStatistics();
+        return offsets.getCount() == 0
+                ? Failing.NONE
+                : new Failing((int) offsets.getCount(), offsets.getMin());
     }
 
     /// Brings the charge for the records' memory up to date.
@@ -88,7 +113,7 @@ final class PartitionDeliveries {
         var locks = new HashMap<Status.Acquired, RecordLock>();
         for (var range : page.ranges()) {
             var run = range.run();
-            boolean isIsolated = context.config.isIsolatedAfter(range.deliveryCount() - 1);
+            boolean isIsolated = context.config.isIsolatedAfter(range.deliveryCount() - 1, range.returns());
             Function<Status.Acquired, RecordLock> newLock =
                     status ->
                             new RecordLock(
@@ -100,6 +125,7 @@ final class PartitionDeliveries {
             for (int i = 0; i < run.count() && run.firstOffset() + i < nextOffset; i++) {
                 var record = UnfinishedRecord.of(run, i);
                 record.deliveryCount = range.deliveryCount();
+                record.returns = (byte) range.returns();
                 record.refusals = range.refusals();
                 records.add(record);
                 switch (range.status()) {
@@ -183,18 +209,17 @@ final class PartitionDeliveries {
         long offset = acknowledgement.firstOffset();
         int count = acknowledgement.deliveryCount();
         for (var record : records.byOffset.tailMap(offset, true).values()) {
-            boolean isHeld =
-                    record.lock != null
-                            && record.lock.holder.equals(holder)
-                            && acknowledgement.matchesPoll(record.lock.status.sequence());
+            var lock = record.lock;
             if (record.offset != offset
-                    || !isHeld
+                    || lock == null
+                    || !acknowledgement.matches(lock.status, holder.id)
                     || (count != 0 && count != record.deliveryCount)) {
                 return false;
             }
             if (offset == acknowledgement.lastOffset()) {
                 return acknowledgement.type() != Acknowledgement.Type.RENEW
-                        || context.config.allowsRenewal();
+                        || context.config.allowsRenewal()
+                        || !lock.holder.equals(holder);
             }
             offset++;
         }
@@ -212,7 +237,7 @@ final class PartitionDeliveries {
             }
             case RELEASE -> range.forEach(record -> release(record, holder, delayMs));
             case REJECT -> reject(range, acknowledgement.reason());
-            case RENEW -> renew(range);
+            case RENEW -> renew(holder, range);
             case GAP -> {
                 range.forEach(records::finish);
                 removed += range.size();
@@ -237,14 +262,14 @@ final class PartitionDeliveries {
         updateCharge();
     }
 
-    /// The new locks keep the sequence numbers of the polls that delivered the records.
-    private void renew(List<UnfinishedRecord> range) {
+    /// The new locks still name the polls that delivered the records, so nothing is written.
+    private void renew(LockHolder holder, List<UnfinishedRecord> range) {
         range.forEach(readFailures::onDelivered);
         RecordLock renewed = null;
         for (var record : range) {
             var old = Objects.requireNonNull(record.lock);
             if (renewed == null || !renewed.status.equals(old.status)) {
-                renewed = new RecordLock(context, this, old.holder, old.status, old.isIsolated);
+                renewed = new RecordLock(context, this, holder, old.status, old.isIsolated);
             }
             records.makeAcquired(record, renewed);
         }
@@ -263,6 +288,27 @@ final class PartitionDeliveries {
         }
     }
 
+    /// Ends a delivery that the consumer may have received, but that has not failed.
+    void returnRecord(UnfinishedRecord record, LockHolder holder) {
+        unverified.onAbandoned(record);
+        if (unverified.tryEndRepetition(holder, record)) {
+            undoDelivery(record, 0);
+        } else {
+            record.returns = (byte) Math.min(record.returns + 1, Byte.MAX_VALUE);
+            undoDelivery(record, context.config.returnDelayMs(record.returns));
+        }
+    }
+
+    /// Treats a record as rejected, if it is unfinished and not archiving yet.
+    void giveUp(long offset) {
+        var record = records.byOffset.get(offset);
+        if (record != null && record.state != RecordState.ARCHIVING) {
+            unverified.onAbandoned(record);
+            archive(record, GIVEN_UP);
+            scheduleEndOfDelay();
+        }
+    }
+
     /// Counts all current deliveries as abandoned, and returns the bounds that a reset must keep.
     AbandonedDeliveries abandonForReset() {
         records.byOffset.values().forEach(unverified::onAbandoned);
@@ -276,14 +322,16 @@ final class PartitionDeliveries {
         readFailures.onDelivered(record);
         int limit = context.config.deliveryLimit;
         if (record.deliveryCount >= limit) {
-            archive(
-                    record,
-                    new Status.Archiving("the delivery limit of " + limit + " was reached"));
+            archive(record, atLimit(limit));
         } else if (delayMs == Acknowledgement.DEFAULT_DELAY) {
             retry(record, context.config.retryDelayMs(record.deliveryCount, holder.id.isKafka()));
         } else {
             retry(record, delayMs);
         }
+    }
+
+    private static Status.Archiving atLimit(int limit) {
+        return new Status.Archiving("the delivery limit of " + limit + " was reached");
     }
 
     /// Takes back an acquired record that the consumer has not received.
@@ -327,11 +375,19 @@ final class PartitionDeliveries {
         discardWithoutDeadLetterTopic();
     }
 
-    /// Finishes the archiving records if there is no topic to copy them to.
+    /// Finishes the archiving records if there is no topic to copy them to. The default delivery
+    /// limit ends with the dead-letter topic, so the records that had reached it are retried.
     void discardWithoutDeadLetterTopic() {
         while (!context.config.hasDeadLetterTopic && !records.archiving.isEmpty()) {
-            records.finish(records.archiving.first());
-            discarded++;
+            var record = records.archiving.first();
+            if (context.config.deliveryLimit == ShareGroupConfig.NO_LIMIT
+                    && record.status.equals(atLimit(ShareGroupConfig.DEFAULT_LIMIT))) {
+                records.makeWaiting(record);
+            } else {
+                records.finish(record);
+                discarded++;
+                lastDiscardMs = context.wallMs();
+            }
         }
     }
 

@@ -93,6 +93,7 @@ final class PartitionPages {
                 && next.offset == previous.offset + 1
                 && next.sizeBytes == previous.sizeBytes
                 && next.deliveryCount == previous.deliveryCount
+                && next.returns == previous.returns
                 && next.refusals == previous.refusals
                 && (next.keyHash == 0) == (previous.keyHash == 0)
                 && next.status.equals(previous.status);
@@ -111,6 +112,6 @@ final class PartitionPages {
                         first.sizeBytes,
                         records.getLast().endsBatch,
                         hashes);
-        return new ShareRecord.Range(run, first.deliveryCount, first.refusals, first.status);
+        return new ShareRecord.Range(run, first.deliveryCount, first.returns, first.refusals, first.status);
     }
 }

@@ -55,7 +55,10 @@ final class PollProcessor {
 
     /// Returns whether a poll acknowledges or releases records, and the disk has space for that.
     private boolean mayEndLocks(ShareEvent.Poll poll) {
-        boolean changesLocks = !poll.acknowledgements().isEmpty() || !poll.abandoned().isEmpty();
+        boolean changesLocks =
+                !poll.acknowledgements().isEmpty()
+                        || !poll.abandoned().isEmpty()
+                        || poll.predecessor().isPresent();
         return poll.isLast()
                 || (changesLocks && context.host.admitsWrite(ShareSizes.WRITE_BYTES, false));
     }
@@ -72,13 +75,13 @@ final class PollProcessor {
             LockHolder holder, ShareEvent.Poll poll, boolean mayAcquire) {
         holder.undoLocksAfter(poll.receivedSequence());
         var refused = acknowledge(holder, poll.acknowledgements());
-        if (poll.isLast()) {
-            holder.releaseAll();
-        } else if (!poll.abandoned().isEmpty()) {
+        poll.predecessor().filter(id -> !id.equals(holder.id)).ifPresent(holders::endReplaced);
+        if (!poll.abandoned().isEmpty()) {
             holder.locks().stream()
                     .filter(lock -> poll.abandoned().contains(lock.partition.id))
-                    .forEach(RecordLock::release);
+                    .forEach(RecordLock::returnRecords);
         }
+        poll.end().ifPresent(holder::end);
         waiters.end(holder.id, false);
         return result(poll, refused, mayAcquire ? acquire(holder, poll) : List.of());
     }

@@ -15,16 +15,20 @@ import java.util.TreeSet;
 final class RecordLock {
 
     static final Comparator<RecordLock> BY_SEQUENCE =
-            Comparator.<RecordLock>comparingLong(lock -> lock.status.sequence())
+            Comparator.comparingLong(RecordLock::sequence)
                     .thenComparingLong(lock -> lock.timer.id);
 
     final PartitionDeliveries partition;
+
+    /// The session that has acquired the records, or has last renewed them.
     final LockHolder holder;
+
     final Status.Acquired status;
 
     /// See [ShareGroupConfig#isIsolatedAfter].
     final boolean isIsolated;
 
+    private final ShareContext context;
     private final NavigableSet<UnfinishedRecord> records =
             new TreeSet<>(UnfinishedRecord.BY_OFFSET);
     private final ShareTimers.Timer timer;
@@ -36,17 +40,23 @@ final class RecordLock {
             LockHolder holder,
             Status.Acquired status,
             boolean isIsolated) {
+        this.context = context;
         this.partition = partition;
         this.holder = holder;
         this.status = status;
         this.isIsolated = isIsolated;
-        this.timer = context.timers.create(this::release);
+        this.timer = context.timers.create(this::endUnacknowledged);
         int durationMs = context.config.lockDurationMs;
         timer.set(context.nowMs() + durationMs);
         // The holder learns of the lock only after the commit.
         context.host.afterCommit(
                 nowMs -> timer.set(records.isEmpty() ? ShareTimers.NEVER : nowMs + durationMs));
         holder.add(this);
+    }
+
+    /// Returns the holder's poll that acquired the records, or 0 if it has resumed them.
+    long sequence() {
+        return status.session().equals(holder.id) ? status.sequence() : 0;
     }
 
     int size() {
@@ -69,11 +79,19 @@ final class RecordLock {
         }
     }
 
-    /// Ends the lock, and counts the deliveries of its records as failed.
-    void release() {
-        for (var record : List.copyOf(records)) {
-            partition.abandon(record, holder);
+    /// Ends a lock that has expired, or whose worker has crashed. Its deliveries have failed,
+    /// unless the worker could not reach the group because of its node.
+    void endUnacknowledged() {
+        if (holder.isInterrupted() || !context.isUnfenced(holder.id.incarnation())) {
+            returnRecords();
+        } else {
+            List.copyOf(records).forEach(record -> partition.abandon(record, holder));
         }
+    }
+
+    /// Ends the lock without using a delivery attempt.
+    void returnRecords() {
+        List.copyOf(records).forEach(record -> partition.returnRecord(record, holder));
     }
 
     /// Ends a lock whose records never reached the consumer.

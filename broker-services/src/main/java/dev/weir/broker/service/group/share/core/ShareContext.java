@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.share.core;
 
+import java.util.UUID;
 import dev.weir.common.RecoveredLeaderEpochs;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.RecoveryAcknowledgement;
@@ -58,6 +59,12 @@ final class ShareContext {
     /// Returns whether the partition that stores the group has an unacknowledged loss.
     boolean mayHaveLostState() {
         return hasUnacknowledgedLoss(host.statePartition());
+    }
+
+    /// Returns whether this run of a node is registered and not fenced.
+    boolean isUnfenced(UUID incarnation) {
+        return host.image().brokers().all().stream()
+                .anyMatch(broker -> !broker.isFenced() && broker.incarnation().equals(incarnation));
     }
 
     void writeTombstone(ShareRecord.Key key) {

@@ -36,8 +36,10 @@ public sealed interface ShareEvent {
     /// @param sequence from 1; higher for every attempt of the session, including retries
     /// @param receivedSequence the last poll whose result the session has used, or 0. Records that
     ///   later polls acquired were never delivered
-    /// @param abandoned the partitions whose locks are released after the acknowledgements
-    /// @param isLast whether the session ends, which releases all its remaining locks
+    /// @param abandoned the partitions whose records are returned after the acknowledgements
+    /// @param predecessor the worker's previous session, which ends. The acknowledgements renew the
+    ///   records that the worker has from it, and the others are returned
+    /// @param end present if the session ends
     record Poll(
             ShareSessionId session,
             String memberId,
@@ -46,8 +48,15 @@ public sealed interface ShareEvent {
             List<Acknowledgement> acknowledgements,
             SortedSet<TopicIdPartition> abandoned,
             ShareDemand demand,
-            boolean isLast)
-            implements ShareEvent {}
+            Optional<ShareSessionId> predecessor,
+            Optional<SessionEnd> end)
+            implements ShareEvent {
+
+        /// Returns whether the session ends with this poll.
+        public boolean isLast() {
+            return end.isPresent();
+        }
+    }
 
     /// Waits until a poll is likely to acquire records. It locks nothing, so the sender may ignore
     /// the response. Gets a [ShareResult.Awaited].
@@ -75,6 +84,10 @@ public sealed interface ShareEvent {
 
     /// Deletes all state of these topics. The group must have no members.
     record DeleteOffsets(SortedSet<UUID> topics) implements ShareEvent {}
+
+    /// Treats an unfinished record as rejected, whatever its state. Gets a [ShareResult.Inspected]
+    /// with the state before the change.
+    record GiveUp(TopicIdPartition partition, long offset) implements ShareEvent {}
 
     /// Gets a [ShareResult.Described].
     record Describe() implements ShareEvent {}

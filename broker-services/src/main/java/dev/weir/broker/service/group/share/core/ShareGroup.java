@@ -104,6 +104,13 @@ public final class ShareGroup {
             case ShareEvent.ResetOffsets(var offsets) -> complete(callId, resetOffsets(offsets));
             case ShareEvent.DeleteOffsets(var topicIds) ->
                     complete(callId, deleteOffsets(topicIds));
+            case ShareEvent.GiveUp(var id, long offset) -> {
+                var before = inspect(id, offset);
+                partition(id).ifPresent(found -> found.deliveries.giveUp(offset));
+                // Without a change, a replaced coordinator could report an outdated state.
+                host.confirmLeadership();
+                host.respond(callId, before);
+            }
             case ShareEvent.Describe _ ->
                     host.respond(
                             callId,
@@ -281,11 +288,11 @@ public final class ShareGroup {
         removeResendOffsets(this::isMissing);
     }
 
-    /// Releases the locks of the sessions whose node is fenced or has restarted.
+    /// Interrupts the sessions whose node is fenced or has restarted; see [SessionEnd#INTERRUPTED].
     ///
     /// @param incarnations the incarnation ids of the unfenced nodes
     public void onBrokersChanged(Set<UUID> incarnations) {
-        holders.releaseExceptOn(incarnations);
+        holders.interruptExceptOn(incarnations);
     }
 
     /// Ends the locks, delays, waits and memberships whose time has passed.

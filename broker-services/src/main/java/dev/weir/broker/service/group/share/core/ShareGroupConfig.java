@@ -15,6 +15,18 @@ import java.util.stream.Stream;
 /// protocol, because Kafka's clients expect Kafka's values. Immutable.
 final class ShareGroupConfig {
 
+    /// The value of [#deliveryLimit] if records are retried until they succeed.
+    static final int NO_LIMIT = Integer.MAX_VALUE;
+
+    /// The delivery limit of a group with a dead-letter topic. Without one, a record that has
+    /// failed this often is *failing*: it is kept, retried slowly and reported.
+    static final int DEFAULT_LIMIT = 5;
+
+    /// How often a record can be returned before it is delivered alone, and then delayed. An
+    /// application that closes its consumer when a record makes it throw looks like one that stops
+    /// in order, and would otherwise receive the same records forever.
+    private static final int ORDINARY_RETURNS = 5;
+
     final int deliveryLimit;
     final int lockDurationMs;
     final int maxLocks;
@@ -26,12 +38,17 @@ final class ShareGroupConfig {
 
     ShareGroupConfig(Map<String, String> overrides) {
         this.overrides = overrides;
-        deliveryLimit = number(GroupConfigKeys.SHARE_DELIVERY_COUNT_LIMIT);
         lockDurationMs = number(GroupConfigKeys.SHARE_LOCK_DURATION_MS);
         maxLocks = number(GroupConfigKeys.SHARE_MAX_RECORD_LOCKS);
         maxPendingRecords = number(GroupConfigKeys.SHARE_MAX_PENDING_RECORDS);
         isOrdered = text(GroupConfigKeys.SHARE_ORDERING).equals("key");
         hasDeadLetterTopic = !text(GroupConfigKeys.DEAD_LETTER_TOPIC).isEmpty();
+        var limit = overrides.get(GroupConfigKeys.SHARE_DELIVERY_COUNT_LIMIT.name());
+        if (limit != null) {
+            deliveryLimit = Integer.parseInt(limit);
+        } else {
+            deliveryLimit = hasDeadLetterTopic ? DEFAULT_LIMIT : NO_LIMIT;
+        }
     }
 
     boolean isBasedOn(Map<String, String> values) {
@@ -66,18 +83,49 @@ final class ShareGroupConfig {
         return text(GroupConfigKeys.FILTER);
     }
 
-    /// Returns whether a record is delivered alone after this many deliveries. If it crashes its
-    /// consumer, it then does not use up the last attempts of other records.
-    boolean isIsolatedAfter(int deliveryCount) {
-        return deliveryCount >= Math.max(1, deliveryLimit - 2);
+    /// Returns the delivery limit, or for a group without one, the number of attempts that a record
+    /// gets before it is failing.
+    int ordinaryAttempts() {
+        return deliveryLimit == NO_LIMIT ? DEFAULT_LIMIT : deliveryLimit;
+    }
+
+    /// Returns whether a record is delivered alone after this many failed and returned deliveries.
+    /// If it crashes its consumer, it then does not use up the last attempts of other records.
+    boolean isIsolatedAfter(int failures, int returns) {
+        return failures >= Math.max(1, ordinaryAttempts() - 2) || returns >= ORDINARY_RETURNS;
+    }
+
+    /// Returns whether a record needs an operator after this many failed and returned deliveries,
+    /// because no delivery limit will end its retries.
+    boolean isFailingAfter(int failures, int returns) {
+        return (deliveryLimit == NO_LIMIT && failures >= DEFAULT_LIMIT)
+                || returns >= ORDINARY_RETURNS + DEFAULT_LIMIT;
     }
 
     /// Returns the delay after the failure of a delivery, which is counted from 1.
     int retryDelayMs(int deliveryCount, boolean isKafka) {
-        var key = GroupConfigKeys.SHARE_RETRY_BACKOFF_MS;
-        long firstMs = isKafka && !overrides.containsKey(key.name()) ? 0 : number(key);
-        long maxMs = Math.max(firstMs, number(GroupConfigKeys.SHARE_RETRY_BACKOFF_MAX_MS));
-        return (int) Math.min(firstMs << Math.min(deliveryCount - 1, 31), maxMs);
+        if (isFailingAfter(deliveryCount, 0)) {
+            return longestDelayMs();
+        }
+        boolean hasKafkaDefault =
+                isKafka && !overrides.containsKey(GroupConfigKeys.SHARE_RETRY_BACKOFF_MS.name());
+        return hasKafkaDefault ? 0 : doubledDelayMs(deliveryCount - 1);
+    }
+
+    /// Returns the delay after a record was returned, which is counted from 1.
+    int returnDelayMs(int returns) {
+        return returns > ORDINARY_RETURNS ? doubledDelayMs(returns - ORDINARY_RETURNS - 1) : 0;
+    }
+
+    private int doubledDelayMs(int doublings) {
+        long firstMs = number(GroupConfigKeys.SHARE_RETRY_BACKOFF_MS);
+        return (int) Math.min(firstMs << Math.min(doublings, 31), longestDelayMs());
+    }
+
+    private int longestDelayMs() {
+        return Math.max(
+                number(GroupConfigKeys.SHARE_RETRY_BACKOFF_MS),
+                number(GroupConfigKeys.SHARE_RETRY_BACKOFF_MAX_MS));
     }
 
     IsolationLevel isolation(boolean isKafka) {

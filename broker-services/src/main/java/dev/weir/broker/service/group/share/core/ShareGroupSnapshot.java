@@ -39,6 +39,7 @@ public record ShareGroupSnapshot(
     /// @param deadLetterFailure why the last copy failed; empty if it succeeded
     /// @param lastRemovalMs when retention or truncation last removed unfinished records, in
     ///   milliseconds since the Unix epoch; 0 if never
+    /// @param lastDiscardMs likewise, when a record was last given up without a dead letter
     public record PartitionState(
             String topic,
             TopicIdPartition id,
@@ -49,7 +50,18 @@ public record ShareGroupSnapshot(
             Limit limit,
             String scanFailure,
             String deadLetterFailure,
-            long lastRemovalMs) {}
+            long lastRemovalMs,
+            long lastDiscardMs,
+            Failing failing) {}
+
+    /// The unfinished records that keep failing, and that no delivery limit will give up.
+    ///
+    /// @param firstOffset the offset of the oldest one; -1 if there is none
+    public record Failing(int count, long firstOffset) {
+
+        /// No record is failing.
+        public static final Failing NONE = new Failing(0, -1);
+    }
 
     /// The number of unfinished records in each [ShareResult.RecordState].
     public record Counts(int available, int blocked, int acquired, int delayed, int archiving) {

@@ -305,7 +305,8 @@ final class SharePartition {
                         deliveries.unverified.abandoned(),
                         records.isOrdered(),
                         deliveries.totals(),
-                        deliveries.lastRemovalMs());
+                        deliveries.lastRemovalMs(),
+                        deliveries.lastDiscardMs());
         if (nextOffset != NO_POSITION && !header.equals(storedHeader)) {
             storedHeader = header;
             context.host.write(header);
@@ -450,7 +451,9 @@ final class SharePartition {
                 limit(),
                 scans.failure().isEmpty() ? deliveries.readFailures.cause() : scans.failure(),
                 copies.failure(),
-                deliveries.lastRemovalMs());
+                deliveries.lastRemovalMs(),
+                deliveries.lastDiscardMs(),
+                deliveries.failing());
     }
 
     ShareResult.Inspected inspect(long offset) {
@@ -467,7 +470,7 @@ final class SharePartition {
         return new ShareResult.Inspected(
                 record.state,
                 record.deliveryCount,
-                lock == null ? "" : lock.status.memberId(),
+                lock == null ? "" : lock.holder.memberId,
                 lock == null ? delayMs : lock.expiryMs() - context.nowMs(),
                 record.state == RecordState.BLOCKED
                         ? OptionalLong.of(records.blockingOffset(record))

@@ -114,7 +114,8 @@ public sealed interface ShareRecord {
             AbandonedDeliveries abandoned,
             boolean isOrdered,
             Totals totals,
-            long lastRemovalMs)
+            long lastRemovalMs,
+            long lastDiscardMs)
             implements ShareRecord {
 
         /// @param chosenInEpoch the leader epoch in which `offset` was chosen, or -1
@@ -129,6 +130,7 @@ public sealed interface ShareRecord {
                     AbandonedDeliveries.UNTRACKED,
                     false,
                     new Totals(0, 0, 0, 0, 0),
+                    0,
                     0);
         }
 
@@ -142,7 +144,8 @@ public sealed interface ShareRecord {
                     changed,
                     isOrdered,
                     totals,
-                    lastRemovalMs);
+                    lastRemovalMs,
+                    lastDiscardMs);
         }
 
         @Override
@@ -170,15 +173,17 @@ public sealed interface ShareRecord {
 
     /// Consecutive records that are in the same state.
     ///
+    /// @param returns the deliveries that have ended without using an attempt; at most 127
     /// @param refusals see [RefusalCounts]
-    record Range(ScanOutcome.Run run, int deliveryCount, int refusals, Status status) {}
+    record Range(ScanOutcome.Run run, int deliveryCount, int returns, int refusals, Status status) {}
 
     /// The stored state of an unfinished record.
     sealed interface Status {
         /// It can be acquired, unless an earlier record with its key is unfinished.
         record Waiting() implements Status {}
 
-        /// It was locked by the session's poll with this sequence number.
+        /// It was locked by the session's poll with this sequence number. This identifies the
+        /// delivery, and does not change when the worker resumes it in another session.
         record Acquired(ShareSessionId session, String memberId, long sequence) implements Status {}
 
         /// Its retry delay ends at `endWallMs`, in milliseconds since the Unix epoch.

@@ -316,6 +316,8 @@ final class SubscribedTopics {
                 topic.lacksMemory ? Limit.MEMORY : Limit.NONE,
                 "",
                 "",
-                0);
+                0,
+                0,
+                ShareGroupSnapshot.Failing.NONE);
     }
 }

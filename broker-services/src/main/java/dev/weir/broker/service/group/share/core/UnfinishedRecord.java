@@ -30,6 +30,10 @@ final class UnfinishedRecord {
     RecordState state = RecordState.NOT_ADMITTED;
     Status status = WAITING;
 
+    /// How many deliveries have ended without using an attempt; see
+    /// [PartitionDeliveries#returnRecord]. It stops at [Byte#MAX_VALUE].
+    byte returns;
+
     /// See [RefusalCounts].
     int refusals;
 
@@ -50,6 +54,11 @@ final class UnfinishedRecord {
         this.keyHash = keyHash;
         this.sizeBytes = sizeBytes;
         this.endsBatch = endsBatch;
+    }
+
+    /// Returns the number of deliveries that have failed.
+    int failures() {
+        return lock == null ? deliveryCount : deliveryCount - 1;
     }
 
     /// Creates the record at an index of a run.

@@ -144,8 +144,8 @@ final class UnfinishedRecords {
             blockedCount++;
         } else {
             changeState(record, RecordState.AVAILABLE, UnfinishedRecord.WAITING);
-            var index = context.config.isIsolatedAfter(record.deliveryCount) ? isolated : ordinary;
-            index.add(record);
+            boolean isAlone = context.config.isIsolatedAfter(record.deliveryCount, record.returns);
+            (isAlone ? isolated : ordinary).add(record);
         }
     }
 

@@ -73,7 +73,9 @@ class ShareGroupFindingsTest {
                         limit,
                         "",
                         "",
-                        0);
+                        0,
+                        0,
+                        ShareGroupSnapshot.Failing.NONE);
         var member = new Member("m", 1, "", "", "", List.of("jobs"), 0);
         var group =
                 new ShareGroupSnapshot(
