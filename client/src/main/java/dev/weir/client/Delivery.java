@@ -8,7 +8,8 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// A delivery is acknowledged once, by [#accept], [#release] or [#reject]. These methods do not
 /// block, and throw an [IllegalStateException] if it has already been acknowledged. Their result
-/// completes when the acknowledgement is durable, on a thread that must not be blocked. Otherwise
+/// completes when the acknowledgement is durable, on a thread that must not be blocked. While the
+/// worker is disconnected, it waits until the worker reconnects or stops. Otherwise
 /// it fails with a [ClientException]:
 ///
 /// - [ClientException.OutcomeUnknown]: the acknowledgement may have been applied.
@@ -21,14 +22,14 @@ public interface Delivery {
     /// Returns the record. Its leader epoch is unknown, and is -1.
     ConsumerRecord record();
 
-    /// Returns how often the group has delivered the record, including this delivery.
+    /// Returns the number of this attempt: 1, plus the failed deliveries of the record.
     int deliveryCount();
 
     /// Marks the record as processed.
     CompletableFuture<Void> accept();
 
-    /// Has the record delivered again after the group's retry delay. At the group's delivery limit,
-    /// it is treated as rejected instead.
+    /// Has the record delivered again after the group's retry delay. If the group has a
+    /// delivery limit and the record has reached it, it is treated as rejected instead.
     CompletableFuture<Void> release();
 
     /// Like [#release()], with a given delay.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.api;
 
+import com.google.protobuf.ByteString;
+import dev.weir.api.v1.ReceiveResume;
 import static dev.weir.broker.api.TestApiClient.batch;
 import static dev.weir.broker.api.TestApiClient.rejection;
 import static dev.weir.testkit.Await.await;
@@ -118,11 +120,63 @@ class WorkQueueTest {
     }
 
     @Test
+    void newStreamResumesTheListedDeliveriesAndTheOthersAreReturned() {
+        createQueue("resumed", "held", "accepted", "lost in transit");
+        var channel = node.connect();
+        var start = start("resumed").setMaxUnacknowledged(3).setResume(ReceiveResume.getDefaultInstance());
+        var broken = receive(channel, start);
+        var token = next(broken, ReceiveResponse::hasStarted).getStarted().getResumeToken();
+        var deliveries = next(broken, each -> each.getDeliveriesCount() > 0).getDeliveriesList();
+        broken.send(ReceiveRequest.newBuilder().addAccept(2).build());
+        next(broken, each -> each.getConfirmedCount() > 0);
+        channel.shutdownNow();
+
+        start.getResumeBuilder().setToken(token).addLocks(deliveries.get(1).getLock()).addLocks(deliveries.get(0).getLock());
+        var stream = receive(node.channel(), start);
+
+        var results = next(stream, each -> each.getRenewedCount() > 0 || each.hasStarted());
+        assertThat(results.getRenewedList()).containsExactly(2L);
+        assertThat(results.getFailuresList()).singleElement().satisfies(each -> assertThat(each.getDeliveryId()).isOne());
+        assertThat(nextDelivery(stream))
+                .returns(3L, ShareDelivery::getDeliveryId)
+                .returns(2L, each -> each.getRecord().getOffset())
+                .returns(1, ShareDelivery::getDeliveryCount);
+        stream.send(ReceiveRequest.newBuilder().addAccept(2).build());
+        assertThat(next(stream, each -> each.getConfirmedCount() > 0).getConfirmedList()).containsExactly(2L);
+        stream.complete();
+    }
+
+    /// https://github.com/EnMasseProject/enmasse/issues/2925
+    @Test
+    void closeTimeoutUsesAnAttemptOnlyForTheRecordWhoseHandlerHasStarted() {
+        createQueue("fetched", "started", "fetched", "fetched");
+        var started = new CompletableFuture<Delivery>();
+        DeliveryHandler handler =
+                delivery -> {
+                    started.complete(delivery);
+                    new CountDownLatch(1).await();
+                };
+        try (var own = WeirClient.connect(node.address())) {
+            var _ = own.worker(config("fetched").withMaxUnacknowledged(3), handler);
+            assertThat(started).succeedsWithin(TIMEOUT);
+        }
+        await("the end of the locks").until(() -> progress("fetched").getAvailable() == 3);
+
+        var stream = receive(node.channel(), start("fetched").setMaxUnacknowledged(3));
+
+        assertThat(next(stream, each -> each.getDeliveriesCount() > 0).getDeliveriesList())
+                .extracting(ShareDelivery::getDeliveryCount)
+                .containsExactly(2, 1, 1);
+        stream.complete();
+    }
+
+    @Test
     void rejectsInvalidStart() {
         for (var start :
                 List.of(
                         start("t").clearTopics(),
                         start("t").setMaxUnacknowledged(-1),
+                        start("t").setResume(ReceiveResume.newBuilder().addLocks(ByteString.copyFromUtf8("x"))),
                         start("t").clearGroup())) {
             assertThat(rejection(receive(node.channel(), start).error()).reason())
                     .isEqualTo(ErrorReason.INVALID_REQUEST);

@@ -1,6 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.internal.worker;
 
+import dev.weir.client.ErrorReasons;
+import dev.weir.client.ClientException;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Map;
+import io.grpc.Status;
 import com.google.protobuf.ByteString;
 
 import dev.weir.api.v1.ReceiveRequest;
@@ -21,23 +28,39 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
-/// Implements [Delivery] by passing its first acknowledgement to the stream that received it.
+/// Implements [Delivery] by passing its first acknowledgement to the worker's [HeldDeliveries].
 /// Thread-safe.
 final class DefaultDelivery implements Delivery {
 
     private static final Duration MAX_DELAY = Duration.ofHours(12);
     private static final int MAX_REASON_LENGTH = 256;
 
-    private final WorkerStream stream;
-    private final long id;
+    /// Adds an acknowledgement to a request, under the delivery's id on the request's stream.
+    private interface Decision {
+        void addTo(ReceiveRequest.Builder request, long id);
+    }
+
+    private static final Decision ACCEPT = ReceiveRequest.Builder::addAccept;
+    private static final Decision RELEASE =
+            (request, id) -> request.addReleaseBuilder().setDeliveryId(id);
+
+    /// Identifies the delivery when another stream resumes it.
+    final ByteString lock;
+
+    private final HeldDeliveries held;
     private final ConsumerRecord record;
     private final int deliveryCount;
-    private final AtomicBoolean isAcknowledged = new AtomicBoolean();
+    private final AtomicReference<@Nullable Decision> decision = new AtomicReference<>();
+    private final CompletableFuture<Void> result = new CompletableFuture<>();
+    private volatile boolean hasLostLock;
 
-    DefaultDelivery(WorkerStream stream, ShareDelivery message) {
+    /// Whether a stream has ended before it answered the acknowledgement.
+    private volatile boolean mayBeApplied;
+
+    DefaultDelivery(HeldDeliveries held, ShareDelivery message) {
         var partition = new TopicPartition(message.getTopic(), message.getPartition());
-        this.stream = stream;
-        this.id = message.getDeliveryId();
+        this.held = held;
+        this.lock = message.getLock();
         this.record = ConsumerRecord.of(partition, -1, decode(message.getRecord()));
         this.deliveryCount = message.getDeliveryCount();
     }
@@ -72,12 +95,12 @@ final class DefaultDelivery implements Delivery {
 
     @Override
     public CompletableFuture<Void> accept() {
-        return acknowledge(this::addAccept);
+        return acknowledge(ACCEPT);
     }
 
     @Override
     public CompletableFuture<Void> release() {
-        return acknowledge(this::addRelease);
+        return acknowledge(RELEASE);
     }
 
     @Override
@@ -88,36 +111,75 @@ final class DefaultDelivery implements Delivery {
         }
         int delayMs = (int) delay.toMillis();
         return acknowledge(
-                request -> request.addReleaseBuilder().setDeliveryId(id).setDelayMs(delayMs));
+                (request, id) -> request.addReleaseBuilder().setDeliveryId(id).setDelayMs(delayMs));
     }
 
     @Override
     public CompletableFuture<Void> reject(String reason) {
         var truncated = reason.substring(0, Math.min(reason.length(), MAX_REASON_LENGTH));
         return acknowledge(
-                request -> request.addRejectBuilder().setDeliveryId(id).setReason(truncated));
+                (request, id) -> request.addRejectBuilder().setDeliveryId(id).setReason(truncated));
     }
 
     /// Accepts or releases the delivery, unless the handler has acknowledged it.
     void onHandled(boolean isSuccess) {
-        if (!isAcknowledged.getAndSet(true)) {
-            var unused = stream.acknowledge(id, isSuccess ? this::addAccept : this::addRelease);
+        if (decision.compareAndSet(null, isSuccess ? ACCEPT : RELEASE)) {
+            held.onAcknowledged(this);
         }
     }
 
-    private void addAccept(ReceiveRequest.Builder request) {
-        request.addAccept(id);
-    }
-
-    private void addRelease(ReceiveRequest.Builder request) {
-        request.addReleaseBuilder().setDeliveryId(id);
-    }
-
-    private CompletableFuture<Void> acknowledge(Consumer<ReceiveRequest.Builder> addTo) {
-        if (isAcknowledged.getAndSet(true)) {
+    private CompletableFuture<Void> acknowledge(Decision next) {
+        if (!decision.compareAndSet(null, next)) {
             throw new IllegalStateException(this + " is already acknowledged");
         }
-        return stream.acknowledge(id, addTo);
+        held.onAcknowledged(this);
+        return result;
+    }
+
+    /// Adds the acknowledgement, which must have been made, to a request.
+    void addAcknowledgementTo(ReceiveRequest.Builder request, long id) {
+        Objects.requireNonNull(decision.get()).addTo(request, id);
+    }
+
+    /// Returns whether the lock ended while the worker was disconnected.
+    boolean hasLostLock() {
+        return hasLostLock;
+    }
+
+    void onLockLost() {
+        hasLostLock = true;
+    }
+
+    /// Has the acknowledgement sent again, because its stream has ended without an answer.
+    void onUnanswered() {
+        mayBeApplied = true;
+        held.onAcknowledged(this);
+    }
+
+    void confirm() {
+        result.complete(null);
+    }
+
+    /// Fails the acknowledgement. If it was repeated, the first attempt may be why.
+    void fail(ClientException.Rejected error) {
+        result.completeExceptionally(
+                mayBeApplied || error.reason().equals(ErrorReasons.CHANGE_OUTCOME_UNKNOWN)
+                        ? new ClientException.OutcomeUnknown(
+                                "the acknowledgement may or may not have been applied: "
+                                        + error.getMessage(),
+                                error)
+                        : error);
+    }
+
+    /// Fails an acknowledgement that no stream can send any more.
+    void failWithoutLock(String cause) {
+        fail(
+                new ClientException.Rejected(
+                        Status.Code.FAILED_PRECONDITION,
+                        ErrorReasons.INVALID_RECORD_STATE,
+                        "the acknowledgement was not sent" + (mayBeApplied ? " again" : "") + ", because " + cause,
+                        Map.of(),
+                        Optional.empty()));
     }
 
     @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.internal.worker;
 
+import java.util.List;
 import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.client.ClientException;
 import dev.weir.client.DeliveryHandler;
@@ -29,6 +30,9 @@ import java.util.concurrent.atomic.AtomicLong;
 /// [DeliveryDispatcher]. It is a platform thread, because handlers that occupy all carriers of
 /// virtual threads must not delay renewals and heartbeats.
 ///
+/// While no stream is open, the running handlers continue, but no further one starts: its lock may
+/// have ended, which only the next stream can tell.
+///
 /// Thread-safe.
 public final class DefaultWorker implements Worker {
 
@@ -44,6 +48,7 @@ public final class DefaultWorker implements Worker {
     private final WorkerConfig config;
     private final NodeConnections nodes;
     private final Semaphore signal = new Semaphore(0);
+    private final HeldDeliveries held = new HeldDeliveries(signal::release);
     private final DeliveryDispatcher dispatcher;
     private final Thread thread;
     private final long originNs = System.nanoTime();
@@ -118,6 +123,11 @@ public final class DefaultWorker implements Worker {
         return closeDeadlineMs.get() != NEVER;
     }
 
+    /// Returns whether a stream is needed. A worker that is closing still finishes its deliveries.
+    private boolean needsStream() {
+        return !isClosing() || (!held.isEmpty() && nowMs() < closeDeadlineMs.get());
+    }
+
     private void run() {
         try {
             runUntilClosed();
@@ -130,9 +140,9 @@ public final class DefaultWorker implements Worker {
 
     private void runUntilClosed() throws InterruptedException {
         try {
-            while (!isClosing()) {
+            while (needsStream()) {
                 var address = selectNode();
-                if (!isClosing()) {
+                if (needsStream()) {
                     connectAndServe(address);
                 }
             }
@@ -140,6 +150,7 @@ public final class DefaultWorker implements Worker {
                 awaitSignal(closeDeadlineMs.get());
             }
         } finally {
+            held.close();
             dispatcher.abort();
             nodes.pendingAttempts().end(this);
         }
@@ -153,8 +164,8 @@ public final class DefaultWorker implements Worker {
         nodes.pendingAttempts().begin(this, nodes.anyAddress());
         var lookup = CoordinatorLookup.start(nodes, config.group());
         var unused = lookup.thenRun(signal::release);
-        while (!lookup.isDone() && !isClosing()) {
-            awaitSignal(NEVER);
+        while (!lookup.isDone() && needsStream()) {
+            awaitSignal(closeDeadlineMs.get());
         }
         return lookup.getNow(nodes.anyAddress());
     }
@@ -163,15 +174,15 @@ public final class DefaultWorker implements Worker {
         var channel = nodes.channel(address);
         channel.resetConnectBackoff();
         nodes.pendingAttempts().begin(this, address);
-        var stream = new WorkerStream(channel, config, signal::release);
+        var stream = new WorkerStream(channel, config, held, signal::release);
         try {
             serve(stream, channel);
         } finally {
-            dispatcher.dropWaiting();
+            var unused = dispatcher.pause();
             stream.close();
         }
         var failure = stream.endCause();
-        if (failure != null && !isClosing()) {
+        if (failure != null && needsStream()) {
             backOff(address, failure);
         }
     }
@@ -184,26 +195,32 @@ public final class DefaultWorker implements Worker {
             boolean hadStarted = stream.hasStarted();
             long nowMs = nowMs();
             long deadlineMs = closeDeadlineMs.get();
-            var deliveries = stream.receive(nowMs);
+            // Paused first, so that no handler starts whose record the worker is about to return.
+            boolean isStopping = hasEnded || nowMs >= deadlineMs;
+            var interrupted = isStopping ? dispatcher.pause() : List.<DefaultDelivery>of();
+            dispatcher.add(stream.receive(nowMs));
             if (hasEnded || nowMs - CONFIRMATION_TIMEOUT_MS >= deadlineMs) {
                 return;
             }
             if (!hadStarted && stream.hasStarted()) {
+                if (!isStopping) {
+                    dispatcher.resume();
+                }
                 backoff.reset();
                 prefersCoordinator = true;
                 nodes.pendingAttempts().end(this);
                 var unused = Thread.startVirtualThread(() -> discoverNodes(channel));
             }
-            dispatcher.add(deliveries);
-            boolean isFinished = stream.isDrained() && dispatcher.isIdle();
+            boolean isFinished =
+                    stream.isDrained() && dispatcher.isIdle() && (stream.hasStarted() || held.isEmpty());
             stream.send(nowMs, this::isClosing);
             if (nowMs >= deadlineMs) {
                 // In this order, so that an interrupted handler cannot accept its record.
-                stream.halfClose();
+                stream.halfClose(interrupted);
                 dispatcher.abort();
                 deadlineMs += CONFIRMATION_TIMEOUT_MS;
             } else if (isFinished) {
-                stream.halfClose();
+                stream.halfClose(List.of());
             }
             awaitSignal(Math.min(stream.deadlineMs(), deadlineMs));
         }
@@ -233,8 +250,8 @@ public final class DefaultWorker implements Worker {
         nodes.rotateFrom(address);
         long endMs =
                 nowMs() + Math.max(backoff.nextDelayMs(), GrpcErrorMapper.retryDelayMs(failure));
-        while (!isClosing() && nowMs() < endMs) {
-            awaitSignal(endMs);
+        while (needsStream() && nowMs() < endMs) {
+            awaitSignal(Math.min(endMs, closeDeadlineMs.get()));
         }
     }
 

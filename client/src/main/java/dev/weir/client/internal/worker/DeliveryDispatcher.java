@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.internal.worker;
 
+import java.util.HashMap;
+import java.util.Map;
 import dev.weir.client.DeliveryHandler;
 
 import org.jspecify.annotations.Nullable;
@@ -24,6 +26,8 @@ final class DeliveryDispatcher {
     private final Runnable onThreadEnded;
     private final Queue<DefaultDelivery> waiting = new ArrayDeque<>();
     private final Set<Thread> threads = new HashSet<>();
+    private final Map<Thread, DefaultDelivery> running = new HashMap<>();
+    private boolean isPaused;
 
     /// @param onThreadEnded called when [#isIdle] may have become true
     DeliveryDispatcher(DeliveryHandler handler, int concurrency, Runnable onThreadEnded) {
@@ -34,11 +38,16 @@ final class DeliveryDispatcher {
 
     synchronized void add(List<DefaultDelivery> deliveries) {
         waiting.addAll(deliveries);
-        for (int i = 0; i < deliveries.size() && threads.size() < concurrency; i++) {
+        startThreads(deliveries.size());
+    }
+
+    private void startThreads(int maxCount) {
+        for (int i = 0; i < maxCount && !isPaused && threads.size() < concurrency; i++) {
             threads.add(Thread.ofVirtual().name("weir-worker-handler").start(this::run));
         }
     }
 
+    /// Returns whether no handler runs, and none will start unless the dispatcher is resumed.
     synchronized boolean isIdle() {
         return threads.isEmpty();
     }
@@ -47,19 +56,30 @@ final class DeliveryDispatcher {
         return threads.contains(Thread.currentThread());
     }
 
-    /// Discards the deliveries whose handlers have not started.
-    synchronized void dropWaiting() {
-        waiting.clear();
+    /// Starts no further handler until [#resume], and returns the deliveries of the running ones.
+    synchronized List<DefaultDelivery> pause() {
+        isPaused = true;
+        return List.copyOf(running.values());
     }
 
-    /// Like [#dropWaiting], and interrupts the running handlers.
+    synchronized void resume() {
+        isPaused = false;
+        startThreads(waiting.size());
+    }
+
+    /// Discards the deliveries whose handlers have not started, and interrupts the running ones.
     synchronized void abort() {
-        dropWaiting();
+        waiting.clear();
         threads.forEach(Thread::interrupt);
     }
 
     private void run() {
         for (var delivery = next(); delivery != null; delivery = next()) {
+            if (delivery.hasLostLock()) {
+                // Another worker may have the record. The release only frees its place in the stream.
+                delivery.onHandled(false);
+                continue;
+            }
             try {
                 handler.handle(delivery);
                 delivery.onHandled(true);
@@ -74,9 +94,14 @@ final class DeliveryDispatcher {
     private synchronized @Nullable DefaultDelivery next() {
         // An interrupt that one call of the handler has left must not fail the next one.
         var unused = Thread.interrupted();
-        if (waiting.isEmpty()) {
-            threads.remove(Thread.currentThread());
+        var thread = Thread.currentThread();
+        var delivery = isPaused ? null : waiting.poll();
+        if (delivery == null) {
+            threads.remove(thread);
+            running.remove(thread);
+        } else {
+            running.put(thread, delivery);
         }
-        return waiting.poll();
+        return delivery;
     }
 }

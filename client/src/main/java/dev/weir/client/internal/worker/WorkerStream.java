@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.internal.worker;
 
+import dev.weir.api.v1.ReceiveStarted;
+import dev.weir.api.v1.ReceiveResume;
 import dev.weir.api.v1.AcknowledgementFailure;
 import dev.weir.api.v1.ReceiveRequest;
 import dev.weir.api.v1.ReceiveResponse;
@@ -36,11 +38,11 @@ import java.util.function.Consumer;
 /// One `Receive` call of a worker. It sends acknowledgements and heartbeats, renews the locks of
 /// unacknowledged deliveries, and completes the results of acknowledgements.
 ///
-/// Delivery ids and locks are valid only on their own call. When it ends, an acknowledgement that
-/// was sent has an unknown outcome, and any other one fails with `INVALID_RECORD_STATE`.
+/// The call first resumes the worker's [HeldDeliveries]. When it ends, the acknowledgements that it
+/// has not answered are sent again on the next one.
 ///
-/// [#acknowledge] and the callbacks of gRPC are thread-safe, and only queue their input. All other
-/// methods belong to the worker's thread.
+/// The callbacks of gRPC are thread-safe, and only queue their input. All other methods belong to
+/// the worker's thread.
 final class WorkerStream implements StreamObserver<ReceiveResponse> {
 
     private static final Logger LOG = LoggerFactory.getLogger(WorkerStream.class);
@@ -50,20 +52,22 @@ final class WorkerStream implements StreamObserver<ReceiveResponse> {
 
     private static final long NEVER = Long.MAX_VALUE;
 
-    private record Queued(
-            long id, Consumer<ReceiveRequest.Builder> addTo, CompletableFuture<Void> result) {}
-
+    private final HeldDeliveries held;
     private final Runnable wake;
-    private final Queue<Queued> queued = new ConcurrentLinkedQueue<>();
     private final Queue<ReceiveResponse> responses = new ConcurrentLinkedQueue<>();
     private final StreamObserver<ReceiveRequest> requests;
     private volatile @Nullable ClientException endCause;
-    private volatile boolean isSendingClosed;
+
+    /// The deliveries that this call resumes, whose ids are their positions from 1.
+    private final List<DefaultDelivery> resumed;
+
+    /// The ids of the deliveries whose acknowledgements this call has not sent.
+    private final Map<DefaultDelivery, Long> ids = new HashMap<>();
 
     /// The deliveries whose locks are renewed.
     private final Set<Long> locked = new HashSet<>();
 
-    private final Map<Long, CompletableFuture<Void>> unconfirmed = new HashMap<>();
+    private final Map<Long, DefaultDelivery> unconfirmed = new HashMap<>();
     private long heartbeatIntervalMs;
     private long renewalIntervalMs;
     private long nextHeartbeatMs = NEVER;
@@ -71,31 +75,34 @@ final class WorkerStream implements StreamObserver<ReceiveResponse> {
     private boolean hasStarted;
     private boolean isDraining;
     private boolean isDrained;
+    private boolean isSendingClosed;
 
     /// Opens the call.
     ///
-    /// @param wake called on any thread when there is something to receive or send
-    WorkerStream(Channel channel, WorkerConfig config, Runnable wake) {
+    /// @param wake called on any thread when there is something to receive
+    WorkerStream(Channel channel, WorkerConfig config, HeldDeliveries held, Runnable wake) {
+        this.held = held;
         this.wake = wake;
+        resumed = held.list();
+        var resume = ReceiveResume.newBuilder().setToken(held.resumeToken);
+        for (var delivery : resumed) {
+            resume.addLocks(delivery.lock);
+            track(delivery, resume.getLocksCount());
+        }
         int limit = config.maxUnacknowledged();
         var start =
                 ReceiveStart.newBuilder()
                         .setGroup(config.group())
                         .addAllTopics(config.topics())
-                        .setMaxUnacknowledged(limit == 0 ? config.concurrency() : limit);
+                        .setMaxUnacknowledged(limit == 0 ? config.concurrency() : limit)
+                        .setResume(resume);
         requests = ShareGroupServiceGrpc.newStub(channel).receive(this);
         requests.onNext(ReceiveRequest.newBuilder().setStart(start).build());
     }
 
-    /// Queues an acknowledgement, and returns its result as described for [Delivery].
-    CompletableFuture<Void> acknowledge(long id, Consumer<ReceiveRequest.Builder> addTo) {
-        var result = new CompletableFuture<Void>();
-        queued.add(new Queued(id, addTo, result));
-        if (isSendingClosed) {
-            failQueued();
-        }
-        wake.run();
-        return result;
+    private void track(DefaultDelivery delivery, long id) {
+        ids.put(delivery, id);
+        locked.add(id);
     }
 
     boolean hasStarted() {
@@ -121,22 +128,23 @@ final class WorkerStream implements StreamObserver<ReceiveResponse> {
         var deliveries = new ArrayList<DefaultDelivery>();
         for (var response = responses.poll(); response != null; response = responses.poll()) {
             if (response.hasStarted()) {
-                hasStarted = true;
-                heartbeatIntervalMs = response.getStarted().getHeartbeatIntervalMs();
-                nextHeartbeatMs = heartbeatIntervalMs > 0 ? nowMs : NEVER;
+                onStarted(response.getStarted(), nowMs);
             }
             if (response.getDeliveriesCount() > 0 || response.getRenewedCount() > 0) {
                 renewalIntervalMs = response.getLockDurationMs() / 3;
                 nextRenewalMs = Math.min(nextRenewalMs, nowMs + renewalIntervalMs);
             }
-            for (var delivery : response.getDeliveriesList()) {
-                locked.add(delivery.getDeliveryId());
-                deliveries.add(new DefaultDelivery(this, delivery));
+            for (var message : response.getDeliveriesList()) {
+                var delivery = new DefaultDelivery(held, message);
+                held.add(delivery);
+                track(delivery, message.getDeliveryId());
+                deliveries.add(delivery);
             }
             for (long id : response.getConfirmedList()) {
-                var result = unconfirmed.remove(id);
-                if (result != null) {
-                    result.complete(null);
+                var delivery = unconfirmed.remove(id);
+                if (delivery != null) {
+                    held.remove(delivery);
+                    delivery.confirm();
                 }
             }
             onFailures(response.getFailuresList());
@@ -148,15 +156,38 @@ final class WorkerStream implements StreamObserver<ReceiveResponse> {
         return isSendingClosed ? List.of() : deliveries;
     }
 
+    private void onStarted(ReceiveStarted started, long nowMs) {
+        hasStarted = true;
+        heartbeatIntervalMs = started.getHeartbeatIntervalMs();
+        nextHeartbeatMs = heartbeatIntervalMs > 0 ? nowMs : NEVER;
+        held.resumeToken = started.getResumeToken();
+        if (held.resumeToken.isEmpty()) {
+            // During a rolling upgrade, a node of release 0.1.0 ignores the resumed deliveries.
+            ids.clear();
+            locked.clear();
+            resumed.forEach(this::drop);
+        }
+    }
+
+    /// Stops holding a delivery that no stream can resume.
+    private void drop(DefaultDelivery delivery) {
+        delivery.onLockLost();
+        held.remove(delivery);
+    }
+
     private void onFailures(List<AcknowledgementFailure> failures) {
         for (var failure : failures) {
             var error = ClientException.Rejected.of(failure.getError());
-            boolean isUnknown = error.reason().equals(ErrorReasons.CHANGE_OUTCOME_UNKNOWN);
-            var result = failure.getRenewal() ? null : unconfirmed.remove(failure.getDeliveryId());
-            if (result != null) {
-                result.completeExceptionally(isUnknown ? outcomeUnknown(error) : error);
+            long id = failure.getDeliveryId();
+            var delivery = failure.getRenewal() ? null : unconfirmed.remove(id);
+            if (delivery != null) {
+                held.remove(delivery);
+                delivery.fail(error);
+            } else if (!hasStarted) {
+                locked.remove(id);
+                resumed.get((int) id - 1).onLockLost();
             } else if (error.reason().equals(ErrorReasons.INVALID_RECORD_STATE)) {
-                locked.remove(failure.getDeliveryId());
+                locked.remove(id);
             }
         }
         if (!failures.isEmpty()) {
@@ -173,7 +204,9 @@ final class WorkerStream implements StreamObserver<ReceiveResponse> {
     void send(long nowMs, BooleanSupplier isClosing) {
         while (!isSendingClosed) {
             var request = ReceiveRequest.newBuilder();
-            addAcknowledgements(request);
+            if (hasStarted) {
+                addAcknowledgements(request);
+            }
             if (nowMs >= nextRenewalMs) {
                 request.addAllRenew(locked);
                 nextRenewalMs = locked.isEmpty() ? NEVER : nowMs + Math.max(1, renewalIntervalMs);
@@ -196,56 +229,50 @@ final class WorkerStream implements StreamObserver<ReceiveResponse> {
     }
 
     private void addAcknowledgements(ReceiveRequest.Builder request) {
-        for (int i = 0; i < MAX_ACKNOWLEDGEMENTS_PER_REQUEST && !queued.isEmpty(); i++) {
-            var next = queued.remove();
-            next.addTo().accept(request);
-            locked.remove(next.id());
-            unconfirmed.put(next.id(), next.result());
+        for (int count = 0; count < MAX_ACKNOWLEDGEMENTS_PER_REQUEST; ) {
+            var delivery = held.nextUnsent();
+            if (delivery == null) {
+                return;
+            }
+            var id = ids.remove(delivery);
+            if (id == null) {
+                delivery.failWithoutLock("its stream has ended, and a node of an earlier release cannot resume it");
+            } else {
+                delivery.addAcknowledgementTo(request, id);
+                locked.remove(id);
+                unconfirmed.put(id, delivery);
+                count++;
+            }
         }
     }
 
-    /// Asks the node to answer the acknowledgements that were sent, and to end the call.
-    /// Idempotent.
-    void halfClose() {
-        if (!isSendingClosed) {
-            isSendingClosed = true;
-            requests.onCompleted();
+    /// Asks the node to answer the acknowledgements that were sent, to return the other records
+    /// without using an attempt, and to end the call. Idempotent.
+    ///
+    /// @param interrupted the deliveries whose handlers have started but will not finish
+    void halfClose(List<DefaultDelivery> interrupted) {
+        if (isSendingClosed) {
+            return;
         }
-    }
-
-    /// Cancels the call if it is open, and fails the unanswered acknowledgements.
-    void close() {
         isSendingClosed = true;
-        var cause = endCause;
-        if (cause == null) {
-            cause = new ClientException.Closed("the worker is closed");
-            requests.onError(cause);
+        for (var delivery : hasStarted ? interrupted : List.<DefaultDelivery>of()) {
+            var id = ids.remove(delivery);
+            if (id != null) {
+                var request = ReceiveRequest.newBuilder();
+                request.addReleaseBuilder().setDeliveryId(id);
+                requests.onNext(request.build());
+            }
         }
-        failQueued();
-        for (var result : unconfirmed.values()) {
-            result.completeExceptionally(outcomeUnknown(cause));
-        }
-        unconfirmed.clear();
+        requests.onCompleted();
     }
 
-    private void failQueued() {
-        for (var next = queued.poll(); next != null; next = queued.poll()) {
-            var error =
-                    new ClientException.Rejected(
-                            Status.Code.FAILED_PRECONDITION,
-                            ErrorReasons.INVALID_RECORD_STATE,
-                            "the acknowledgement was not sent, because the stream of its delivery"
-                                    + " has ended, which releases the record",
-                            Map.of(),
-                            Optional.empty());
-            next.result().completeExceptionally(error);
+    /// Cancels the call if it is open, and leaves its deliveries to the next one.
+    void close() {
+        if (endCause == null) {
+            requests.onError(new ClientException.Closed("the worker is closed"));
         }
-    }
-
-    private static ClientException outcomeUnknown(ClientException cause) {
-        return new ClientException.OutcomeUnknown(
-                "the acknowledgement may or may not have been applied: " + cause.getMessage(),
-                cause);
+        unconfirmed.values().forEach(DefaultDelivery::onUnanswered);
+        held.list().stream().filter(delivery -> delivery.lock.isEmpty()).forEach(this::drop);
     }
 
     @Override
