@@ -63,6 +63,7 @@ class ShareChaosIT {
     private static final int SEND_INTERVAL_MS = 5;
     private static final int JOBS_BETWEEN_FAULTS = 300;
 
+    private final List<Long> workerKillsMs = new ArrayList<>();
     private int rounds;
     private long lastNodeKillMs;
 
@@ -163,6 +164,7 @@ class ShareChaosIT {
         long startNs = System.nanoTime();
         do {
             workers.get(rounds % workers.size()).killAndRestart();
+            workerKillsMs.add(System.currentTimeMillis());
             int coordinator = awaitProgress(client).getCoordinator();
             int victim = rounds % 2 == 0 ? coordinator : coordinator % NODES + 1;
             cluster.node(victim).kill();
@@ -261,13 +263,16 @@ class ShareChaosIT {
     }
 
     /// Checks the deliveries of one job, and returns a time before which it was not finished.
-    private static long verifyFinished(
+    private long verifyFinished(
             int job, List<Event> history, Map<Integer, Long> deadLetterTimesMs) {
-        assertThat(withStep(history, Step.DELIVERED))
-                .as("each delivery of job %d has one worker", job)
+        var deliveries = withStep(history, Step.DELIVERED);
+        assertThat(deliveries)
+                .as("each attempt of job %d has one worker that stays alive: %s", job, history)
+                .filteredOn(delivery -> !mayBeReturned(delivery, deliveries))
                 .extracting(Event::deliveryCount)
                 .doesNotHaveDuplicates();
         var confirmed = withStep(history, Step.ACCEPT_CONFIRMED);
+        assertThat(confirmed).as("confirmed accepts of job %d", job).hasSizeLessThan(2);
         var deadLetterTimeMs = deadLetterTimesMs.get(job);
         if (deadLetterTimeMs != null) {
             assertThat(confirmed).as("confirmed accepts of dead letter %d", job).isEmpty();
@@ -282,6 +287,14 @@ class ShareChaosIT {
                 .findAny()
                 .orElseThrow(() -> new AssertionError("job " + job + " was lost: " + history))
                 .timeMs();
+    }
+
+    /// Returns whether the failure of a node may have ended a delivery, which keeps its count. A gRPC
+    /// worker would resume it, unless it was killed before the next delivery too.
+    private boolean mayBeReturned(Event delivery, List<Event> all) {
+        long lastMs = all.stream().mapToLong(Event::timeMs).max().orElseThrow();
+        return delivery.isKafka()
+                || workerKillsMs.stream().anyMatch(ms -> delivery.timeMs() <= ms && ms <= lastMs);
     }
 
     private static List<Event> withStep(List<Event> events, Step step) {
