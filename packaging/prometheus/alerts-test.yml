@@ -300,6 +300,20 @@ tests:
             exp_annotations:
               runbook: docs/guides/runbook.md#weirgrouplagging
               summary: 'Consumer groups that lag or have no members: 2'
+  - name: WeirGroupMissedRecords
+    interval: 1m
+    input_series:
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="GROUP_MISSED_RECORDS",severity="degraded",node=""}', values: '_ 2x80'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: WeirGroupMissedRecords, exp_alerts: []}
+      - eval_time: 4m
+        alertname: WeirGroupMissedRecords
+        exp_alerts:
+          - exp_labels: {severity: critical, job: weir}
+            exp_annotations:
+              runbook: docs/guides/runbook.md#weirgroupmissedrecords
+              summary: 'Consumer groups that missed records because of retention or a deletion: 2'
+      - {eval_time: 8m, alertname: WeirClusterDegraded, exp_alerts: []}
   - name: WeirShareRecordOld
     interval: 1m
     input_series:
@@ -327,6 +341,20 @@ tests:
             exp_annotations:
               runbook: docs/guides/runbook.md#weirdeadlettersfailing
               summary: 'A share group on node 2 cannot write to its dead-letter topic'
+      - {eval_time: 8m, alertname: WeirClusterDegraded, exp_alerts: []}
+  - name: WeirShareRecordsExpiring
+    interval: 1m
+    input_series:
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="SHARE_RECORDS_EXPIRING",severity="degraded",node=""}', values: '_ 2x80'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: WeirShareRecordsExpiring, exp_alerts: []}
+      - eval_time: 8m
+        alertname: WeirShareRecordsExpiring
+        exp_alerts:
+          - exp_labels: {severity: warning, job: weir}
+            exp_annotations:
+              runbook: docs/guides/runbook.md#weirsharerecordsexpiring
+              summary: 'Share groups that will soon lose unfinished records to retention: 2'
       - {eval_time: 8m, alertname: WeirClusterDegraded, exp_alerts: []}
   - name: WeirShareRecordsRemoved
     interval: 1m

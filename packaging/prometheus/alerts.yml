@@ -161,6 +161,13 @@ groups:
         annotations:
           summary: 'Consumer groups that lag or have no members: {{ $value }}'
           runbook: docs/guides/runbook.md#weirgrouplagging
+      - alert: WeirGroupMissedRecords
+        expr: sum by (job) (weir_cluster_findings{code="GROUP_MISSED_RECORDS"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Consumer groups that missed records because of retention or a deletion: {{ $value }}'
+          runbook: docs/guides/runbook.md#weirgroupmissedrecords
       - alert: WeirShareRecordOld
         expr: weir_share_max_lag_seconds > 3600
         for: 5m
@@ -175,6 +182,13 @@ groups:
         annotations:
           summary: 'A share group on node {{ $labels.node }} cannot write to its dead-letter topic'
           runbook: docs/guides/runbook.md#weirdeadlettersfailing
+      - alert: WeirShareRecordsExpiring
+        expr: sum by (job) (weir_cluster_findings{code="SHARE_RECORDS_EXPIRING"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Share groups that will soon lose unfinished records to retention: {{ $value }}'
+          runbook: docs/guides/runbook.md#weirsharerecordsexpiring
       - alert: WeirShareRecordsRemoved
         expr: max by (job, node) (weir_cluster_findings{code="SHARE_RECORDS_REMOVED"}) > 0
         labels: {severity: critical}
@@ -252,7 +266,7 @@ groups:
       - alert: WeirClusterDegraded
         expr: >-
           max by (job, code, node) (weir_cluster_findings{severity="degraded",
-          code!~"NODE_DOWN|PARTITIONS_UNDER_REPLICATED|REASSIGNMENTS_BLOCKED|POSSIBLE_DATA_LOSS|QUORUM_RECOVERED|REPLICAS_AHEAD|DISK_NEARLY_FULL|NODE_STALLED|REPLICAS_CORRUPT|GROUP_LAGGING|GROUP_WITHOUT_MEMBERS|DEAD_LETTERS_FAILING|SHARE_RECORDS_REMOVED|REMOTE_READ_FAILING|REMOTE_UPLOAD_STUCK|REMOTE_RECORDS_LOST|REMOTE_CLEANUP_STUCK|CLOCK_UNRELIABLE|CERTIFICATE_EXPIRING|GC_OVERLOADED|LIMIT_NEARLY_REACHED"}) > 0
+          code!~"NODE_DOWN|PARTITIONS_UNDER_REPLICATED|REASSIGNMENTS_BLOCKED|POSSIBLE_DATA_LOSS|QUORUM_RECOVERED|REPLICAS_AHEAD|DISK_NEARLY_FULL|NODE_STALLED|REPLICAS_CORRUPT|GROUP_LAGGING|GROUP_WITHOUT_MEMBERS|GROUP_MISSED_RECORDS|DEAD_LETTERS_FAILING|SHARE_RECORDS_EXPIRING|SHARE_RECORDS_REMOVED|REMOTE_READ_FAILING|REMOTE_UPLOAD_STUCK|REMOTE_RECORDS_LOST|REMOTE_CLEANUP_STUCK|CLOCK_UNRELIABLE|CERTIFICATE_EXPIRING|GC_OVERLOADED|LIMIT_NEARLY_REACHED"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:

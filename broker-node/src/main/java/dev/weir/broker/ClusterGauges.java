@@ -83,6 +83,10 @@ final class ClusterGauges {
         gauge(metrics, NodeMetric.CLUSTER_FENCED, () -> counts().map(Counts::fencedNodes));
         gauge(metrics, NodeMetric.GROUP_MAX_LAG, () -> lag().map(known -> known.maxMs() / 1_000.0));
         gauge(metrics, NodeMetric.GROUPS_FALLING_BEHIND, () -> lag().map(Lag::growingGroups));
+        gauge(
+                metrics,
+                NodeMetric.GROUP_MISSED_RECORDS,
+                () -> health.flatMap(ClusterHealth::skippedRecords));
         gauge(metrics, NodeMetric.STORAGE_FREE, () -> fullest.map(Directory::freeBytes));
         gauge(metrics, NodeMetric.STORAGE_SIZE, () -> fullest.map(Directory::totalBytes));
     }

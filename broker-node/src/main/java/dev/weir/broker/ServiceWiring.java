@@ -39,6 +39,7 @@ import dev.weir.broker.grpc.admin.SecurityGrpcHandler;
 import dev.weir.broker.grpc.admin.TransactionAdminGrpcHandler;
 import dev.weir.broker.grpc.fetch.FetchGrpcHandler;
 import dev.weir.broker.grpc.group.GroupGrpcHandler;
+import dev.weir.broker.grpc.group.SkippedRecordGrpcHandler;
 import dev.weir.broker.grpc.group.TransactionalOffsetGrpcHandler;
 import dev.weir.broker.grpc.produce.GrpcProduceDependencies;
 import dev.weir.broker.grpc.produce.ProduceGrpcHandler;
@@ -96,6 +97,8 @@ import dev.weir.broker.service.gateway.GatewayService;
 import dev.weir.broker.service.group.GroupCoordinator;
 import dev.weir.broker.service.group.GroupRouter;
 import dev.weir.broker.service.group.GroupService;
+import dev.weir.broker.service.group.RetentionSkipMonitor;
+import dev.weir.broker.service.group.SkippedRecordService;
 import dev.weir.broker.service.produce.ProduceService;
 import dev.weir.broker.service.produce.ProducerIdService;
 import dev.weir.broker.service.produce.encoding.JsonRecordEncoder;
@@ -312,7 +315,7 @@ public final class ServiceWiring implements AutoCloseable {
         var audit = new AuditService(dependencies.metadata(), access, fetch, resources);
         services.add(new AuditGrpcHandler(audit, calls("status")).bindService());
         var reassignments = wireReassignments(submitter, clusterStatus.incidents());
-        wireAdmin(submitter, clusterStatus.statusService(), reassignments);
+        wireAdmin(submitter, clusterStatus.statusService(), reassignments, groups.router());
 
         subscribe(remoteLogs);
         var recentlyFenced = new RecentlyFencedNodes(Clock.SYSTEM);
@@ -473,6 +476,7 @@ public final class ServiceWiring implements AutoCloseable {
                         confirmer::confirmMetadata,
                         dependencies.node().audit());
         subscribe(groups.filters());
+        RetentionSkipMonitor.start(groups.router(), offsets, confirmer::confirmMetadata);
         var consume =
                 new ConsumeService(
                         caller -> new ClientConsumeBackend(inProcessServer.client(caller)),
@@ -553,7 +557,8 @@ public final class ServiceWiring implements AutoCloseable {
     private void wireAdmin(
             CommandSubmitter submitter,
             ClusterStatusService status,
-            ReassignmentService reassignments) {
+            ReassignmentService reassignments,
+            GroupRouter groups) {
         var metadata = dependencies.metadata();
         var storage =
                 new NodeStorageService(nodeId, metadata, access, peers, dependencies.storage());
@@ -570,6 +575,8 @@ public final class ServiceWiring implements AutoCloseable {
                 new SalvageService(
                         nodeId, access, submitter, peers, dependencies.partitions()::salvage);
         var calls = calls("admin");
+        var skippedRecords = new SkippedRecordService(groups, offsets, peers);
+        internalServices.add(new SkippedRecordGrpcHandler(skippedRecords, calls).bindService());
         services.add(
                 new AdminGrpcHandler(
                                 calls,
@@ -579,6 +586,7 @@ public final class ServiceWiring implements AutoCloseable {
                                 electionPreviews,
                                 salvage,
                                 quarantine,
+                                skippedRecords,
                                 new RemoteLogAttachService(
                                         access,
                                         submitter,

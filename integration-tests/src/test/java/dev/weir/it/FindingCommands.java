@@ -21,6 +21,7 @@ final class FindingCommands {
                     "weir cluster replace-voter",
                     "weir cluster voters",
                     "weir explain group",
+                    "weir group describe",
                     "weir quarantine discard",
                     "weir quarantine export",
                     "weir quarantine restore",

@@ -4,6 +4,7 @@ package dev.weir.cli.cluster;
 import dev.weir.api.v1.AcknowledgeLossRequest;
 import dev.weir.api.v1.ListLossesRequest;
 import dev.weir.api.v1.ListLossesResponse;
+import dev.weir.api.v1.SkippedRecords;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.cli.command.ClientCommand;
 import dev.weir.cli.command.CommandFailedException;
@@ -31,7 +32,11 @@ import java.util.List;
                     + " loss is possible if a leader was elected without proof that it had all"
                     + " committed records, or if the metadata quorum was recovered. The cluster's"
                     + " health is degraded until each is acknowledged.",
-            "First restart the Kafka share consumers that ran before the loss. Until it is"
+            "Also lists the records that retention or a deletion removed before a consumer group had"
+                    + " committed them. Health reports those until they are acknowledged, or the"
+                    + " group is reset or deleted.",
+            "After an election or a recovery, first restart the Kafka share consumers that ran"
+                    + " before the loss. Until it is"
                 + " acknowledged, share groups repeat records so that these consumers cannot accept"
                 + " a new record in place of a lost one.",
             "The command changes no records, and acknowledges only the losses that it lists. A"
@@ -47,6 +52,7 @@ import java.util.List;
             "Examples:",
             "  weir cluster acknowledge-loss --dry-run",
             "  weir cluster acknowledge-loss --topic orders --partition 0 --epoch 7 --yes",
+            "  weir cluster acknowledge-loss --group billing --yes",
             "  weir cluster acknowledge-loss --quorum-recovery"
         })
 final class AcknowledgeLossCommand extends ClientCommand {
@@ -64,6 +70,12 @@ final class AcknowledgeLossCommand extends ClientCommand {
             description = "Select only these partitions of the topic. Default: all.")
     private List<Integer> partitions = List.of();
 
+    @Option(
+            names = "--group",
+            paramLabel = "GROUP",
+            description = "Select only the records that this consumer group has missed.")
+    private @Nullable String group;
+
     @Option(names = "--quorum-recovery", description = "Select only the quorum recovery.")
     private boolean isRecoveryOnly;
 
@@ -72,7 +84,7 @@ final class AcknowledgeLossCommand extends ClientCommand {
             paramLabel = "EPOCH",
             description =
                     "Change nothing unless every selected loss has this epoch, so that --yes cannot"
-                            + " acknowledge a later one.")
+                            + " acknowledge a later one. Selects no records that groups have missed.")
     private @Nullable Long epoch;
 
     @Option(names = "--dry-run", description = "List the losses, and change nothing.")
@@ -93,9 +105,10 @@ final class AcknowledgeLossCommand extends ClientCommand {
     @Override
     protected void run(WeirClient client) {
         var losses = select(client.admin());
-        print(losses);
+        var skips = selectSkips(client.admin());
+        print(losses, skips);
         int unlisted = losses.getTotalPartitions() - losses.getPartitionsCount();
-        boolean hasListed = losses.getPartitionsCount() > 0 || losses.getRecoveryEpoch() > 0;
+        boolean hasListed = hasListed(losses) || !skips.isEmpty();
         if (isDryRun) {
             err().println("dry run: nothing was acknowledged");
             return;
@@ -105,13 +118,28 @@ final class AcknowledgeLossCommand extends ClientCommand {
             if (!isConfirmed) {
                 ConfirmationOptions.prompt(this, "health would no longer report these losses");
             }
-            acknowledge(client.admin(), losses);
+            acknowledge(client.admin(), losses, skips);
         }
         if (unlisted > 0) {
             throw new CommandFailedException(
                     "%d partition(s) remain: run the command again, as a user who may describe their topics"
                             .formatted(unlisted));
         }
+    }
+
+    private static boolean hasListed(ListLossesResponse losses) {
+        return losses.getPartitionsCount() > 0 || losses.getRecoveryEpoch() > 0;
+    }
+
+    private List<SkippedRecords> selectSkips(Admin admin) {
+        if (isRecoveryOnly || epoch != null) {
+            return List.of();
+        }
+        return admin.explainCluster().getSkippedRecordsList().stream()
+                .filter(each -> group == null || each.getGroup().equals(group))
+                .filter(each -> topic == null || each.getTopic().equals(topic))
+                .filter(each -> partitions.isEmpty() || partitions.contains(each.getPartition()))
+                .toList();
     }
 
     private ListLossesResponse select(Admin admin) {
@@ -121,6 +149,13 @@ final class AcknowledgeLossCommand extends ClientCommand {
         if (topic != null && isRecoveryOnly) {
             throw new CommandFailedException(
                     "--topic and --quorum-recovery are mutually exclusive: omit one");
+        }
+        if (group != null && (isRecoveryOnly || epoch != null)) {
+            throw new CommandFailedException(
+                    "--group excludes --quorum-recovery and --epoch: omit one");
+        }
+        if (group != null) {
+            return ListLossesResponse.getDefaultInstance();
         }
         var request = ListLossesRequest.newBuilder().addAllPartitions(partitions);
         if (topic != null) {
@@ -147,7 +182,7 @@ final class AcknowledgeLossCommand extends ClientCommand {
         }
     }
 
-    private void acknowledge(Admin admin, ListLossesResponse losses) {
+    private void acknowledge(Admin admin, ListLossesResponse losses, List<SkippedRecords> skips) {
         var request =
                 AcknowledgeLossRequest.newBuilder().setRecoveryEpoch(losses.getRecoveryEpoch());
         for (var loss : losses.getPartitionsList()) {
@@ -156,7 +191,22 @@ final class AcknowledgeLossCommand extends ClientCommand {
                     .setPartition(loss.getPartition())
                     .setUncleanEpoch(loss.getUncleanEpoch());
         }
+        for (var skip : skips) {
+            request.addSkippedBuilder()
+                    .setGroup(skip.getGroup())
+                    .setTopic(TopicRef.newBuilder().setId(skip.getTopicId()))
+                    .setPartition(skip.getPartition())
+                    .setEndOffset(skip.getEndOffset());
+        }
         int remaining = admin.acknowledgeLoss(request.build()).getRemainingCount();
+        if (!skips.isEmpty()) {
+            err().printf(
+                            "acknowledged the missed records of %d group(s)%n",
+                            skips.stream().map(SkippedRecords::getGroup).distinct().count());
+        }
+        if (!hasListed(losses)) {
+            return;
+        }
         err().printf(
                         "acknowledged the possible loss in %d partition(s)%s%n",
                         losses.getPartitionsCount() - remaining,
@@ -168,7 +218,7 @@ final class AcknowledgeLossCommand extends ClientCommand {
         }
     }
 
-    private void print(ListLossesResponse losses) {
+    private void print(ListLossesResponse losses, List<SkippedRecords> skips) {
         if (isJsonOutput()) {
             out().println(
                             JsonBuilder.object()
@@ -179,12 +229,15 @@ final class AcknowledgeLossCommand extends ClientCommand {
                                                     .map(ProtoJsonConverter::of)
                                                     .toList())
                                     .put("totalPartitions", losses.getTotalPartitions())
-                                    .put("recoveryEpoch", losses.getRecoveryEpoch()));
+                                    .put("recoveryEpoch", losses.getRecoveryEpoch())
+                                    .put(
+                                            "skippedRecords",
+                                            skips.stream().map(ProtoJsonConverter::of).toList()));
             return;
         }
         if (losses.getRecoveryEpoch() > 0) {
             out().printf("quorum recovery with epoch %d%n", losses.getRecoveryEpoch());
-        } else if (losses.getTotalPartitions() == 0) {
+        } else if (losses.getTotalPartitions() == 0 && skips.isEmpty()) {
             out().println("no unacknowledged loss");
         }
         if (losses.getPartitionsCount() > 0) {
@@ -198,6 +251,19 @@ final class AcknowledgeLossCommand extends ClientCommand {
             out().printf(
                             "%d partition(s) are not listed%n",
                             losses.getTotalPartitions() - losses.getPartitionsCount());
+        }
+        if (!skips.isEmpty()) {
+            var table = new TextTable("GROUP", "TOPIC", "PARTITION", "FIRST", "LAST", "MISSED");
+            for (var skip : skips) {
+                table.add(
+                        skip.getGroup(),
+                        skip.getTopic(),
+                        skip.getPartition(),
+                        skip.getStartOffset(),
+                        skip.getEndOffset() - 1,
+                        skip.getRecords());
+            }
+            table.print(out());
         }
     }
 }

@@ -31,8 +31,10 @@ import java.util.concurrent.TimeUnit;
             "The cluster is ready for the next step of a rolling restart when every node is"
                     + " unfenced and reachable, every voter is in contact with the controller, no"
                     + " partition is under-replicated and no other fault is reported. A cluster of"
-                    + " three or more nodes also needs three voters. Lagging consumer groups,"
-                    + " reassignments, quarantined records and past losses do not affect this."
+                    + " three or more nodes also needs three voters. Lagging groups, failing"
+                    + " jobs, reassignments, quarantined records and past losses do not affect"
+                    + " this. Nor do topics that were given few replicas: notes name them, and"
+                    + " they can be unavailable while a node is stopped."
         },
         footer = {
             "",

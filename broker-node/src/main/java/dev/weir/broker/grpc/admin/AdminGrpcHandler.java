@@ -67,6 +67,7 @@ import dev.weir.broker.service.admin.DeleteRecordsService;
 import dev.weir.broker.service.admin.TopicAdminService;
 import dev.weir.broker.service.admin.command.CommittedCommandResult;
 import dev.weir.broker.service.admin.loss.ElectionPreviewService;
+import dev.weir.broker.service.admin.loss.LossService;
 import dev.weir.broker.service.admin.loss.SalvageService;
 import dev.weir.broker.service.admin.quarantine.QuarantineService;
 import dev.weir.broker.service.admin.retention.RetentionChangeGuard;
@@ -74,6 +75,8 @@ import dev.weir.broker.service.admin.wire.NodeStorageCodec;
 import dev.weir.broker.service.admin.wire.QuarantineCodec;
 import dev.weir.broker.service.admin.wire.SalvageCodec;
 import dev.weir.broker.service.catalog.MetadataReadService;
+import dev.weir.broker.service.group.SkippedRecordService;
+import dev.weir.broker.service.group.wire.GroupOffsetMessages;
 import dev.weir.broker.service.remote.attach.RemoteLogAttachService;
 import dev.weir.metadata.controller.core.CommandResult.VotersUpdated;
 import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
@@ -105,6 +108,7 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
     private final SalvageService salvage;
     private final QuarantineService quarantine;
     private final RemoteLogAttachService remoteLogs;
+    private final SkippedRecordService skippedRecords;
     private final UnaryCallExecutor calls;
 
     public AdminGrpcHandler(
@@ -115,7 +119,9 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
             ElectionPreviewService previews,
             SalvageService salvage,
             QuarantineService quarantine,
+            SkippedRecordService skippedRecords,
             RemoteLogAttachService remoteLogs) {
+        this.skippedRecords = skippedRecords;
         this.remoteLogs = remoteLogs;
         this.salvage = salvage;
         this.quarantine = quarantine;
@@ -547,14 +553,21 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
             StreamObserver<AcknowledgeLossResponse> responseObserver) {
         calls.execute(
                 responseObserver,
-                caller ->
-                        adminServices
-                                .losses()
-                                .acknowledge(
-                                        LossMessages.requested(request),
-                                        request.getRecoveryEpoch(),
-                                        caller),
+                caller -> acknowledge(request, caller),
                 LossMessages::acknowledged);
+    }
+
+    private CompletionStage<LossService.Acknowledged> acknowledge(
+            AcknowledgeLossRequest request, RequestContext caller) {
+        var skipped = GroupOffsetMessages.acknowledgements(request.getSkippedList());
+        var losses = LossMessages.requested(request);
+        return skippedRecords
+                .acknowledge(skipped, caller)
+                .thenCompose(
+                        _ ->
+                                adminServices
+                                        .losses()
+                                        .acknowledge(losses, request.getRecoveryEpoch(), caller));
     }
 
     /// An empty list selects all partitions.

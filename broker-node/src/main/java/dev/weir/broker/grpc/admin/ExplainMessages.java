@@ -14,6 +14,7 @@ import dev.weir.api.v1.QuorumMargin;
 import dev.weir.api.v1.RelevantConfig;
 import dev.weir.api.v1.Severity;
 import dev.weir.api.v1.StoredBatch;
+import dev.weir.broker.foundation.net.TopicRefs;
 import dev.weir.broker.operations.diagnostics.explain.core.Finding;
 import dev.weir.broker.operations.diagnostics.explain.model.GroupExplanation;
 import dev.weir.broker.operations.diagnostics.explain.model.PartitionExplanation;
@@ -117,6 +118,16 @@ final class ExplainMessages {
                 findingMessage.setSinceMs(finding.sinceMs());
             }
             message.addFindings(findingMessage);
+        }
+        for (var skip : health.skips()) {
+            message.addSkippedRecordsBuilder()
+                    .setGroup(skip.group())
+                    .setTopic(skip.topic())
+                    .setTopicId(TopicRefs.bytes(skip.partition().topicId()))
+                    .setPartition(skip.partition().partition())
+                    .setStartOffset(skip.range().startOffset())
+                    .setEndOffset(skip.range().endOffset())
+                    .setRecords(skip.range().records());
         }
         for (var notice : health.notices()) {
             message.addNotices(

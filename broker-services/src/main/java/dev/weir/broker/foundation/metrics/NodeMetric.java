@@ -509,6 +509,12 @@ public enum NodeMetric {
             "weir_groups_falling_behind",
             "gauge",
             "Consumer groups whose lag grew in the last minute, excluding abandoned groups."),
+    GROUP_MISSED_RECORDS(
+            "weir_group_missed_records",
+            "gauge",
+            "Offsets that left the log before a consumer group had committed them, summed over all"
+                    + " groups, with or without members. An acknowledgement, a reset or the group's"
+                    + " deletion lowers it."),
     STORAGE_FREE(
             "weir_storage_free_bytes",
             "gauge",

@@ -18,6 +18,7 @@ import dev.weir.broker.service.group.core.GroupEvent;
 import dev.weir.broker.service.group.core.GroupSnapshot;
 import dev.weir.broker.service.group.core.GroupStateRecord;
 import dev.weir.broker.service.group.core.NodeGroupMemory;
+import dev.weir.broker.service.group.core.SkipTracker;
 import dev.weir.broker.service.group.model.GroupApiErrors;
 import dev.weir.broker.service.group.share.core.ShareEvent;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;
@@ -66,6 +67,7 @@ public final class GroupCoordinator implements AutoCloseable {
 
     private final NodeGroupMemory memory;
     private final long sessionTimeoutMs;
+    private volatile Runnable activityListener = () -> {};
 
     /// Creates the coordinator and subscribes to metadata changes.
     ///
@@ -144,6 +146,19 @@ public final class GroupCoordinator implements AutoCloseable {
 
     private void sampleUsage() {
         var _ = pool.readLoaded(GroupCoordinatorShard::usage).thenAccept(memory::onSample);
+        activityListener.run();
+    }
+
+    /// Sets the task that runs on a coordinator thread, about two seconds after a group may have
+    /// changed. It must not block.
+    void setActivityListener(Runnable listener) {
+        activityListener = listener;
+    }
+
+    /// Removes and returns the movements of committed offsets since the last call.
+    CompletableFuture<List<SkipTracker.Advance>> takeAdvances() {
+        return pool.readLoaded(GroupCoordinatorShard::takeAdvances)
+                .thenApply(shards -> shards.stream().flatMap(List::stream).toList());
     }
 
     private static int partitionOf(String group) {

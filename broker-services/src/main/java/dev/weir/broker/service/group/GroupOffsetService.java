@@ -336,7 +336,9 @@ public final class GroupOffsetService {
         var batch = new Batch(caller);
         var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
         LongFunction<GroupEvent> event =
-                id -> new GroupEvent.OffsetCommit(id, identity, offsets, supportsMemberEpoch);
+                id ->
+                        new GroupEvent.OffsetCommit(
+                                id, identity, offsets, supportsMemberEpoch, isFromAdminTool);
         Supplier<CompletableFuture<GroupEffect>> submit = () -> router.submit(group, caller, event);
         return router.authorize(caller, Operation.READ, group)
                 .thenCompose(
@@ -534,7 +536,8 @@ public final class GroupOffsetService {
             SortedSet<TopicIdPartition> removed,
             boolean isReset,
             RequestContext caller) {
-        LongFunction<GroupEvent> event = id -> new GroupEvent.AlterOffsets(id, offsets, removed);
+        LongFunction<GroupEvent> event =
+                id -> new GroupEvent.AlterOffsets(id, offsets, removed, isReset);
         Supplier<CompletableFuture<GroupEffect>> submit = () -> router.submit(group, caller, event);
         var outcome =
                 isReset || !removed.isEmpty()

@@ -79,11 +79,13 @@ public enum HealthCode {
     // Consumer groups.
     GROUP_LAGGING,
     GROUP_WITHOUT_MEMBERS,
+    GROUP_MISSED_RECORDS,
 
     // Share groups.
     DEAD_LETTERS_FAILING,
     SHARE_GROUP_STALLED,
     SHARE_RECORDS_REMOVED,
+    SHARE_RECORDS_EXPIRING,
 
     // Transactions.
     TRANSACTION_LONG_OPEN,

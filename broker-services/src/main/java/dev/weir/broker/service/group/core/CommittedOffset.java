@@ -10,8 +10,20 @@ import java.util.OptionalInt;
 /// @param leaderEpoch the leader epoch of the last consumed record, if the client sent it
 /// @param metadata free-form text supplied by the client
 /// @param committedAtMs the commit time, in milliseconds since the Unix epoch
+/// @param skipped what the group has missed in the partition. The coordinator carries it from one
+///   commit to the next
 public record CommittedOffset(
-        long offset, OptionalInt leaderEpoch, String metadata, long committedAtMs) {
+        long offset,
+        OptionalInt leaderEpoch,
+        String metadata,
+        long committedAtMs,
+        SkippedRange skipped) {
+
+    /// Creates the offset that a client commits.
+    public CommittedOffset(
+            long offset, OptionalInt leaderEpoch, String metadata, long committedAtMs) {
+        this(offset, leaderEpoch, metadata, committedAtMs, SkippedRange.NONE);
+    }
 
     /// Creates a committed offset without a leader epoch.
     public CommittedOffset(long offset, String metadata, long committedAtMs) {
@@ -25,15 +37,23 @@ public record CommittedOffset(
 
     /// Returns this commit with an offset that does not exceed `limit`.
     public CommittedOffset atMost(long limit) {
-        return new CommittedOffset(Math.min(offset, limit), leaderEpoch, metadata, committedAtMs);
+        return new CommittedOffset(
+                Math.min(offset, limit), leaderEpoch, metadata, committedAtMs, skipped);
     }
 
     /// Returns this commit without its leader epoch.
     public CommittedOffset withoutEpoch() {
-        return new CommittedOffset(offset, metadata, committedAtMs);
+        return new CommittedOffset(offset, OptionalInt.empty(), metadata, committedAtMs, skipped);
+    }
+
+    /// Returns this commit with another range of skipped records.
+    public CommittedOffset withSkipped(SkippedRange range) {
+        return range.equals(skipped)
+                ? this
+                : new CommittedOffset(offset, leaderEpoch, metadata, committedAtMs, range);
     }
 
     CommittedOffset committedAt(long wallMs) {
-        return new CommittedOffset(offset, leaderEpoch, metadata, wallMs);
+        return new CommittedOffset(offset, leaderEpoch, metadata, wallMs, skipped);
     }
 }

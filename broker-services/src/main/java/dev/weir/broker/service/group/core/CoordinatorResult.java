@@ -50,12 +50,25 @@ final class CoordinatorResult implements CoordinatorShard.Result<GroupEffect, Gr
     private int messageCount;
     private long writtenBytes;
     private long tombstoneBytes;
+    private final SkipTracker skips;
+
+    CoordinatorResult(SkipTracker skips) {
+        this.skips = skips;
+    }
+
+    /// Returns the shard's tracker, which outlives this result.
+    SkipTracker skips() {
+        return skips;
+    }
 
     /// Applies a record to `contents` immediately and queues it for the log. Only the last record
     /// for each key is written.
     void write(GroupStateRecord record, PersistentGroupState contents) {
         contents.apply(record);
         count(record);
+        if (record instanceof GroupStateRecord.OffsetRemoved(var group, var partition)) {
+            skips.forget(group, partition);
+        }
         if (record instanceof GroupStateRecord.GroupEmptied) {
             // Before the removal of the last member. If only that survived a failover, the
             // retention of the offsets would count from their last commit, and they could expire at
@@ -78,9 +91,22 @@ final class CoordinatorResult implements CoordinatorShard.Result<GroupEffect, Gr
             TopicIdPartition partition,
             CommittedOffset offset,
             PersistentGroupState contents) {
-        write(
-                contents.offsetsOf(partition).withCommitted(offset).toRecord(group, partition),
-                contents);
+        var before =
+                skips.beforeCommit(
+                        group, partition, contents.offsetsOf(partition), offset.offset());
+        write(before.withCommitted(offset).toRecord(group, partition), contents);
+    }
+
+    /// Like [#writeOffset], for an offset that an operator has chosen. It skips nothing by mistake,
+    /// and ends the report of earlier skips.
+    void writeReset(
+            String group,
+            TopicIdPartition partition,
+            CommittedOffset offset,
+            PersistentGroupState contents) {
+        skips.forget(group, partition);
+        var before = contents.offsetsOf(partition).withSkipped(SkippedRange.NONE);
+        write(before.withCommitted(offset).toRecord(group, partition), contents);
     }
 
     /// Like [#write], for a member's new assignment, which is written after all other records.

@@ -25,6 +25,7 @@ import java.util.UUID;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /// The state of one consumer group: its members, and its committed and pending offsets.
 ///
@@ -182,6 +183,21 @@ final class Group {
             }
             case GroupEvent.DescribeGroup(long callId) -> describeCalls.add(callId);
             case GroupEvent.DeleteGroup(long callId) -> delete(callId, result);
+            case GroupEvent.RecordsSkipped(long callId, var ranges) -> {
+                ranges.forEach(
+                        (id, gap) ->
+                                updateSkipped(
+                                        id,
+                                        known -> known.plus(gap.startOffset(), gap.endOffset()),
+                                        result));
+                respond(callId, Optional.empty(), result);
+            }
+            case GroupEvent.AcknowledgeSkipped(long callId, var endOffsets) -> {
+                endOffsets.forEach(
+                        (id, end) ->
+                                updateSkipped(id, known -> known.acknowledgedBelow(end), result));
+                respond(callId, Optional.empty(), result);
+            }
             case GroupEvent.MessageReceived _, GroupEvent.Share _ ->
                     throw new IllegalStateException("not an event of a consumer group: " + event);
         }
@@ -190,6 +206,17 @@ final class Group {
             respondToReads(image, result);
         }
         footprint.update(hasNoState(), caller);
+    }
+
+    private void updateSkipped(
+            TopicIdPartition partition,
+            UnaryOperator<SkippedRange> change,
+            CoordinatorResult result) {
+        var before = contents.offsetsOf(partition);
+        var after = before.withSkipped(change.apply(before.skipped()));
+        if (!after.equals(before)) {
+            result.write(after.toRecord(name, partition), contents);
+        }
     }
 
     private MemberRequestDispatcher dispatcher(ClusterImage image) {
@@ -359,13 +386,25 @@ final class Group {
                                             identity,
                                             new ClassicOutputAdapter(name, contents, result));
             if (error.isEmpty()) {
-                offsets.forEach(
-                        (partition, offset) ->
-                                result.writeOffset(name, partition, offset, contents));
+                writeOffsets(offsets, request.isReset(), result);
             }
         }
         result.addEffect(
                 new GroupEffect.OffsetCommitResponse(request.callId(), error, rejected, replaced));
+    }
+
+    private void writeOffsets(
+            Map<TopicIdPartition, CommittedOffset> offsets,
+            boolean isReset,
+            CoordinatorResult result) {
+        offsets.forEach(
+                (partition, offset) -> {
+                    if (isReset) {
+                        result.writeReset(name, partition, offset, contents);
+                    } else {
+                        result.writeOffset(name, partition, offset, contents);
+                    }
+                });
     }
 
     private Map<TopicIdPartition, CommittedOffset> offsetsOf(Set<TopicIdPartition> partitions) {
@@ -397,10 +436,7 @@ final class Group {
         var replaced = offsetsOf(request.offsets().keySet());
         // The record in which the last owner released a partition may still be pending.
         result.keepOrder();
-        request.offsets()
-                .forEach(
-                        (partition, offset) ->
-                                result.writeOffset(name, partition, offset, contents));
+        writeOffsets(request.offsets(), request.isReset(), result);
         for (var partition : request.removed()) {
             if (contents.offsets().containsKey(partition)) {
                 result.write(new GroupStateRecord.OffsetRemoved(name, partition), contents);
@@ -459,6 +495,12 @@ final class Group {
         view.members().forEach(each -> members.add(isClassic ? each : consumers.withTarget(each)));
         var positions = new TreeMap<>(contents.offsets());
         positions.values().removeIf(offset -> !offset.isPosition());
+        positions.replaceAll(
+                (id, offset) -> {
+                    long position = contents.offsetsOf(id).position();
+                    long deletedBefore = SkipTracker.deletedBefore(image, id);
+                    return offset.withSkipped(offset.skipped().plus(position, deletedBefore));
+                });
         var oldestPending = new TreeMap<TopicIdPartition, PendingOffset>();
         contents.pendingOffsets().forEach((id, all) -> oldestPending.put(id, all.getFirst()));
         return new GroupSnapshot(

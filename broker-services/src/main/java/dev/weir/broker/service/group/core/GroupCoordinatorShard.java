@@ -57,8 +57,10 @@ public final class GroupCoordinatorShard
     private ConfigsImage configs = ConfigsImage.EMPTY;
     private long offsetsRetentionMs = Long.MAX_VALUE;
 
+    private final SkipTracker skips = new SkipTracker(() -> image);
+
     /// The result accumulated since the last [#drain].
-    private CoordinatorResult pending = new CoordinatorResult();
+    private CoordinatorResult pending = new CoordinatorResult(skips);
 
     /// The groups that have changed since their last reconciliation. Reconciliation waits for the
     /// append in flight, so a thousand simultaneous joins cause a few assignments instead of a
@@ -149,6 +151,11 @@ public final class GroupCoordinatorShard
     @Override
     public long usedBytes() {
         return replayedBytes + memory.usedBytes();
+    }
+
+    /// Removes and returns the movements of committed offsets since the last call.
+    public List<SkipTracker.Advance> takeAdvances() {
+        return skips.takeAdvances();
     }
 
     /// Returns the memory of the groups and its largest owners.
@@ -387,7 +394,7 @@ public final class GroupCoordinatorShard
         }
         shareGroups.drain(time);
         var result = pending;
-        pending = new CoordinatorResult();
+        pending = new CoordinatorResult(skips);
         result.addOwners(this::ownerOf);
         return result;
     }

@@ -7,6 +7,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionMessage;
 
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -98,12 +99,23 @@ public sealed interface GroupEvent {
     ///
     /// @param identity a generation below 0 marks a commit from outside the group
     /// @param supportsMemberEpoch whether the generation may be a member epoch (KIP-848)
+    /// @param isReset whether it comes from an admin tool; see [AlterOffsets]
     record OffsetCommit(
             long callId,
             ClassicRequest.MemberIdentity identity,
             SortedMap<TopicIdPartition, CommittedOffset> offsets,
-            boolean supportsMemberEpoch)
+            boolean supportsMemberEpoch,
+            boolean isReset)
             implements GroupEvent {
+
+        /// Creates the event for the commit of a consumer.
+        public OffsetCommit(
+                long callId,
+                ClassicRequest.MemberIdentity identity,
+                SortedMap<TopicIdPartition, CommittedOffset> offsets,
+                boolean supportsMemberEpoch) {
+            this(callId, identity, offsets, supportsMemberEpoch, false);
+        }
 
         /// Creates the event for a request that supports both group protocols.
         public OffsetCommit(
@@ -144,10 +156,33 @@ public sealed interface GroupEvent {
 
     /// A request from outside the group to set or delete committed offsets. If it succeeds, it gets
     /// a [GroupEffect.OffsetCommitResponse].
+    ///
+    /// @param isReset whether an operator has chosen the offsets, which clears the [SkippedRange] of
+    ///   their partitions
     record AlterOffsets(
             long callId,
             SortedMap<TopicIdPartition, CommittedOffset> offsets,
-            SortedSet<TopicIdPartition> removed)
+            SortedSet<TopicIdPartition> removed,
+            boolean isReset)
+            implements GroupEvent {
+
+        /// Creates the event for a consumer that chooses its own partitions.
+        public AlterOffsets(
+                long callId,
+                SortedMap<TopicIdPartition, CommittedOffset> offsets,
+                SortedSet<TopicIdPartition> removed) {
+            this(callId, offsets, removed, false);
+        }
+    }
+
+    /// Commits have passed over records that retention had removed. It gets a
+    /// [GroupEffect.StatusResponse].
+    record RecordsSkipped(long callId, Map<TopicIdPartition, SkippedRange> ranges)
+            implements GroupEvent {}
+
+    /// An operator acknowledges the skipped records below an offset in each partition. It gets a
+    /// [GroupEffect.StatusResponse].
+    record AcknowledgeSkipped(long callId, Map<TopicIdPartition, Long> endOffsets)
             implements GroupEvent {}
 
     /// An event of a share group. It gets a [GroupEffect.ShareReply], or a

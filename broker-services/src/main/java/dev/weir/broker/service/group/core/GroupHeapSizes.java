@@ -22,6 +22,7 @@ final class GroupHeapSizes {
 
     private static final int MEMBER_BYTES = 800;
     private static final int OFFSET_BYTES = 128;
+    private static final int SKIPPED_RANGE_BYTES = 40;
 
     /// The size of a pending offset in addition to its offset.
     private static final int PENDING_BYTES = 96;
@@ -61,7 +62,11 @@ final class GroupHeapSizes {
 
     /// Returns the size of a committed offset, or 0 for null.
     static long ofOffset(@Nullable CommittedOffset offset) {
-        return offset == null ? 0 : OFFSET_BYTES + ofText(offset.metadata());
+        if (offset == null) {
+            return 0;
+        }
+        boolean hasRange = !offset.skipped().equals(SkippedRange.NONE);
+        return OFFSET_BYTES + ofText(offset.metadata()) + (hasRange ? SKIPPED_RANGE_BYTES : 0);
     }
 
     /// Returns the size of what the pending offsets of one sender share.

@@ -21,7 +21,8 @@ import java.util.TreeSet;
 /// @param assignor the assignment strategy in use
 /// @param members the members, sorted by id, followed by the classic ones in join order
 /// @param subscribed all partitions that members subscribe to, whether assigned yet or not
-/// @param offsets the committed offsets, excluding negative ones
+/// @param offsets the committed offsets, excluding negative ones. Their skipped ranges include what
+///   `DeleteRecords` has removed ahead of them
 /// @param pendingOffsets for each partition, the oldest offset of an open transaction
 /// @param idleSinceMs the later of the last member's departure and the last commit, in milliseconds
 ///   since the Unix epoch; meaningful only while there are no members

@@ -21,10 +21,34 @@ import java.util.Optional;
 ///   which they were sent
 record PartitionOffsets(@Nullable CommittedOffset committed, List<PendingOffset> pending) {
 
+    /// Returns the highest offset that the group has committed or sent in an open transaction. It is
+    /// negative if the group has no committed position.
+    long position() {
+        if (committed == null || !committed.isPosition()) {
+            return -1;
+        }
+        long position = committed.offset();
+        for (var each : pending) {
+            position = Math.max(position, each.offset().offset());
+        }
+        return position;
+    }
+
+    SkippedRange skipped() {
+        return committed == null ? SkippedRange.NONE : committed.skipped();
+    }
+
+    /// Replaces the skipped range, unless there is no committed offset.
+    PartitionOffsets withSkipped(SkippedRange range) {
+        return committed == null
+                ? this
+                : new PartitionOffsets(committed.withSkipped(range), pending);
+    }
+
     /// Returns the state after a commit outside a transaction.
     PartitionOffsets withCommitted(CommittedOffset offset) {
         return new PartitionOffsets(
-                offset,
+                offset.withSkipped(skipped()),
                 pending.isEmpty()
                         ? pending
                         : pending.stream().map(PendingOffset::superseded).toList());
@@ -49,7 +73,7 @@ record PartitionOffsets(@Nullable CommittedOffset committed, List<PendingOffset>
         }
         next.subList(0, index).replaceAll(PendingOffset::superseded);
         var offset = ended.isSuperseded() && committed != null ? committed : ended.offset();
-        return new PartitionOffsets(offset.committedAt(wallMs), next);
+        return new PartitionOffsets(offset.committedAt(wallMs).withSkipped(skipped()), next);
     }
 
     boolean hasPending(long producerId) {

@@ -65,9 +65,16 @@ record TransactionalOffsets(
             var pending =
                     new PendingOffset(
                             commit.producer(), entry.getValue(), memberId, isStreamMember, false);
-            result.write(
-                    contents.offsetsOf(partition).withPending(pending).toRecord(group, partition),
-                    contents);
+            // Checked now, because the application may delete the records as soon as its
+            // transaction commits, which is before the group learns of that.
+            var before =
+                    result.skips()
+                            .beforeCommit(
+                                    group,
+                                    partition,
+                                    contents.offsetsOf(partition),
+                                    pending.offset().offset());
+            result.write(before.withPending(pending).toRecord(group, partition), contents);
         }
         result.addEffect(
                 new GroupEffect.OffsetCommitResponse(commit.callId(), Optional.empty(), deleted));
@@ -149,7 +156,7 @@ record TransactionalOffsets(
                                     commit.offsets().containsKey(each)
                                             && isFull(each, commit.producer().producerId()));
             case GroupEvent.StableOffsetFetch(_, var partitions) -> select(partitions);
-            case GroupEvent.AlterOffsets(_, var offsets, var removed) ->
+            case GroupEvent.AlterOffsets(_, var offsets, var removed, _) ->
                     select(each -> offsets.containsKey(each) || removed.contains(each));
             case GroupEvent.DeleteGroup _ when !hasMembers() -> select(_ -> true);
             default -> List.of();

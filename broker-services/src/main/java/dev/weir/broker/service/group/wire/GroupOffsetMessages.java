@@ -2,10 +2,15 @@
 package dev.weir.broker.service.group.wire;
 
 import dev.weir.api.internal.v1.CommitInTransactionRequest;
+import dev.weir.api.internal.v1.SkippedRangeValue;
 import dev.weir.api.v1.FetchOffsetsResponse;
+import dev.weir.api.v1.SkippedRecordsRef;
 import dev.weir.broker.foundation.net.TopicRefs;
+import dev.weir.broker.foundation.security.RequestedPartition;
 import dev.weir.broker.service.group.core.CommittedOffset;
+import dev.weir.broker.service.group.core.SkippedRange;
 import dev.weir.broker.service.group.model.FetchedOffset;
+import dev.weir.broker.service.group.model.SkipAcknowledgement;
 import dev.weir.broker.service.group.model.TransactionalOffsetCommit;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ProducerIdentity;
@@ -13,8 +18,8 @@ import dev.weir.replica.core.ProducerIdentity;
 import java.util.List;
 import java.util.Map;
 
-/// Converts consumer group offsets to and from protobuf, for two kinds of message: responses to
-/// offset fetches, and transactional offset commits that one node forwards to another.
+/// Converts consumer group offsets to and from protobuf: responses to offset fetches, transactional
+/// offset commits that one node forwards to another, and skipped records.
 public final class GroupOffsetMessages {
 
     private GroupOffsetMessages() {}
@@ -45,6 +50,33 @@ public final class GroupOffsetMessages {
                 request.getGroup(),
                 TransactionalOffsetCommit.member(request.getMemberId(), request.getMemberEpoch()),
                 GroupMembershipMessages.offsets(request.getOffsetsList()));
+    }
+
+    public static SkippedRangeValue toMessage(SkippedRange range) {
+        return SkippedRangeValue.newBuilder()
+                .setStartOffset(range.startOffset())
+                .setEndOffset(range.endOffset())
+                .setRecords(range.records())
+                .build();
+    }
+
+    public static SkippedRange fromMessage(SkippedRangeValue value) {
+        return value.getEndOffset() == 0
+                ? SkippedRange.NONE
+                : new SkippedRange(value.getStartOffset(), value.getEndOffset(), value.getRecords());
+    }
+
+    public static List<SkipAcknowledgement> acknowledgements(List<SkippedRecordsRef> refs) {
+        return refs.stream()
+                .map(
+                        each ->
+                                new SkipAcknowledgement(
+                                        each.getGroup(),
+                                        new RequestedPartition(
+                                                TopicRefs.key(each.getTopic()),
+                                                each.getPartition()),
+                                        each.getEndOffset()))
+                .toList();
     }
 
     public static FetchOffsetsResponse toResponse(List<FetchedOffset> offsets) {

@@ -22,6 +22,7 @@ import dev.weir.broker.service.group.core.MemberClientInfo;
 import dev.weir.broker.service.group.core.MemberState;
 import dev.weir.broker.service.group.core.OwnershipEpochs;
 import dev.weir.broker.service.group.core.PendingOffset;
+import dev.weir.broker.service.group.core.SkippedRange;
 import dev.weir.broker.service.group.core.TopicSelector;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.limits.ResourceOwner;
@@ -311,6 +312,9 @@ public final class GroupStateRecordCodec implements CoordinatorRecordCodec<Group
                         .setMetadata(offset.metadata())
                         .setCommittedAtMs(offset.committedAtMs());
         offset.leaderEpoch().ifPresent(value::setLeaderEpoch);
+        if (!offset.skipped().equals(SkippedRange.NONE)) {
+            value.setSkipped(GroupOffsetMessages.toMessage(offset.skipped()));
+        }
         return value.build();
     }
 
@@ -321,7 +325,8 @@ public final class GroupStateRecordCodec implements CoordinatorRecordCodec<Group
                         ? OptionalInt.of(value.getLeaderEpoch())
                         : OptionalInt.empty(),
                 value.getMetadata(),
-                value.getCommittedAtMs());
+                value.getCommittedAtMs(),
+                GroupOffsetMessages.fromMessage(value.getSkipped()));
     }
 
     private static TopicIdPartition partition(ByteString topicId, int partition)

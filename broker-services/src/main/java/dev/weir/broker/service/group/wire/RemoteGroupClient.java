@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.wire;
 
+import dev.weir.api.internal.v1.AcknowledgeSkippedRequest;
+import dev.weir.api.internal.v1.SkippedRecordServiceGrpc;
 import dev.weir.api.internal.v1.TransactionalOffsetServiceGrpc;
 import dev.weir.api.v1.CommitOffsetsRequest;
 import dev.weir.api.v1.DeleteGroupRequest;
@@ -71,6 +73,24 @@ public record RemoteGroupClient(PeerClient peers) {
                     .setPartition(id.partition());
         }
         var method = GroupServiceGrpc.getCommitOffsetsMethod();
+        return peers.call(nodeId, caller, method, request.build(), _ -> null);
+    }
+
+    /// Acknowledges a group's skipped records below the given offsets, through the internal API.
+    public CompletableFuture<Void> acknowledgeSkipped(
+            int nodeId,
+            RequestContext caller,
+            String group,
+            Map<TopicIdPartition, Long> endOffsets) {
+        var request = AcknowledgeSkippedRequest.newBuilder();
+        endOffsets.forEach(
+                (id, endOffset) ->
+                        request.addSkippedBuilder()
+                                .setGroup(group)
+                                .setTopic(TopicRefs.ref(id.topicId()))
+                                .setPartition(id.partition())
+                                .setEndOffset(endOffset));
+        var method = SkippedRecordServiceGrpc.getAcknowledgeSkippedMethod();
         return peers.call(nodeId, caller, method, request.build(), _ -> null);
     }
 

@@ -5,6 +5,7 @@ import dev.weir.broker.service.coordinator.runtime.core.CoordinatorShard;
 import dev.weir.broker.service.coordinator.runtime.core.CoordinatorTimestamp;
 import dev.weir.broker.service.coordinator.runtime.core.DiskReserveShare;
 import dev.weir.broker.service.group.classic.core.ClassicRequest;
+import dev.weir.common.DeletionBoundary;
 import dev.weir.common.Endpoint;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigScope;
@@ -19,6 +20,7 @@ import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
+import dev.weir.metadata.record.RecordsDeleted;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
 
@@ -170,6 +172,17 @@ public final class GroupFixture {
 
     void addPartition(String topic, int number) {
         image = image.with(List.of(new PartitionCreated(topicId(topic), number, onNode(1))));
+        shard.onMetadataChanged(image, time());
+        drain();
+    }
+
+    void deleteRecords(TopicIdPartition partition, long endOffset) {
+        var boundary = new DeletionBoundary(endOffset, 0);
+        image =
+                image.with(
+                        List.of(
+                                new RecordsDeleted(
+                                        partition.topicId(), partition.partition(), boundary)));
         shard.onMetadataChanged(image, time());
         drain();
     }

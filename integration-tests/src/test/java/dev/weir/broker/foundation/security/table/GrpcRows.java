@@ -119,6 +119,9 @@ record GrpcRows(SecretTopicCluster cluster) {
                 request(
                         AdminServiceGrpc.getAcknowledgeLossMethod(),
                         "partitions { topic {ref} unclean_epoch: 1 }"),
+                request(
+                        AdminServiceGrpc.getAcknowledgeLossMethod(),
+                        "skipped { group: '{active}' topic {ref} end_offset: 1000000 }"),
                 request(AdminServiceGrpc.getRemoveBrokerMethod(), "node_id: 2"),
                 request(AdminServiceGrpc.getFinalizeUpgradeMethod(), "validate_only: true"));
     }
@@ -444,6 +447,7 @@ record GrpcRows(SecretTopicCluster cluster) {
                         "SharePeerService/ShareScan",
                         "SharePeerService/ShareRead",
                         "TransactionalOffsetService/CommitInTransaction",
+                        "SkippedRecordService/AcknowledgeSkipped",
                         "TransactionCoordinatorService/SendMessages",
                         "TransactionCoordinatorService/Init",
                         "TransactionCoordinatorService/End",

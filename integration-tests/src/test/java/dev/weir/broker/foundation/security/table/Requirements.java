@@ -220,7 +220,8 @@ final class Requirements {
                 grpc("AdminService/ElectLeaders", OPERATE, "DESCRIBE topic").note(NAMED_TOPICS),
                 grpc("AdminService/ListLosses", "DESCRIBE cluster", "DESCRIBE topic")
                         .note("A request for all topics only counts those without `DESCRIBE`."),
-                grpc("AdminService/AcknowledgeLoss", OPERATE, "DESCRIBE topic"),
+                grpc("AdminService/AcknowledgeLoss", OPERATE, "DESCRIBE topic")
+                        .note("The records that a group has missed also need `DESCRIBE` on the group."),
                 grpc("AdminService/AlterVoters", OPERATE),
                 grpc("AdminService/ReplaceVoter", OPERATE),
                 grpc("AdminService/AddVoter", OPERATE),

@@ -3,6 +3,8 @@ package dev.weir.broker.operations.diagnostics.explain.core;
 
 import dev.weir.broker.operations.diagnostics.explain.core.Finding.Measure;
 import dev.weir.broker.service.group.core.CommittedOffset;
+import dev.weir.broker.service.group.core.SkipTracker;
+import dev.weir.broker.service.group.core.SkippedRange;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.image.TopicImage;
@@ -29,7 +31,7 @@ final class GroupLagFindings {
 
     private final GroupFacts facts;
     private final List<PartitionLag> withoutBounds = new ArrayList<>();
-    private final List<PartitionLag> outOfRange = new ArrayList<>();
+    private final List<Skip> skips = new ArrayList<>();
     private final List<PartitionLag> unowned = new ArrayList<>();
     private final List<PartitionLag> lagging = new ArrayList<>();
 
@@ -39,18 +41,15 @@ final class GroupLagFindings {
     /// The lag of one partition. The counts are upper bounds, because offsets can have gaps.
     ///
     /// @param lag the number of records that the group has not consumed
-    /// @param removed the number of records that were deleted before the group consumed them
     private record PartitionLag(
-            TopicIdPartition partition,
-            String name,
-            @Nullable CommittedOffset committed,
-            long lag,
-            long removed) {
+            TopicIdPartition partition, String name, @Nullable CommittedOffset committed, long lag) {
 
         String nameWithLag() {
             return name + " (" + lag + ")";
         }
     }
+
+    private record Skip(TopicIdPartition partition, String name, SkippedRange range) {}
 
     private GroupLagFindings(GroupFacts facts) {
         this.facts = facts;
@@ -80,8 +79,15 @@ final class GroupLagFindings {
     private void add(TopicIdPartition partition, String name, boolean isOwned) {
         var committed = facts.group().offsets().get(partition);
         var bounds = facts.bounds().get(partition);
+        if (committed != null) {
+            long logStart = bounds == null ? 0 : bounds.logStartOffset();
+            var range = SkipTracker.skipped(facts.image(), partition, committed, logStart);
+            if (!range.isEmpty()) {
+                skips.add(new Skip(partition, name, range));
+            }
+        }
         if (bounds == null) {
-            withoutBounds.add(new PartitionLag(partition, name, committed, 0, 0));
+            withoutBounds.add(new PartitionLag(partition, name, committed, 0));
             return;
         }
         if (committed == null) {
@@ -92,17 +98,13 @@ final class GroupLagFindings {
                 facts.fullyRead().contains(partition)
                         ? bounds.lastStableOffset()
                         : committed.offset();
-        long removed = bounds.logStartOffset() - committed.offset();
-        var entry = new PartitionLag(partition, name, committed, bounds.lag(position), removed);
-        if (entry.removed > 0) {
-            outOfRange.add(entry);
-        }
+        var entry = new PartitionLag(partition, name, committed, bounds.lag(position));
         if (entry.lag > 0) {
             (isOwned ? lagging : unowned).add(entry);
         } else if (position == bounds.lastStableOffset() && position < bounds.highWatermark()) {
             blocked.add(
                     new PartitionLag(
-                            partition, name, committed, bounds.highWatermark() - position, 0));
+                            partition, name, committed, bounds.highWatermark() - position));
         }
     }
 
@@ -133,8 +135,8 @@ final class GroupLagFindings {
         if (!withoutBounds.isEmpty()) {
             findings.add(unknownBoundsFinding());
         }
-        if (!outOfRange.isEmpty()) {
-            findings.add(outOfRangeFinding());
+        if (!skips.isEmpty()) {
+            findings.add(skipFinding());
         }
         if (!unowned.isEmpty()) {
             findings.add(unownedFinding());
@@ -159,24 +161,24 @@ final class GroupLagFindings {
                 .withCommand(explainCommand("partition", withoutBounds.getFirst().partition));
     }
 
-    private Finding outOfRangeFinding() {
-        var first = outOfRange.getFirst();
-        long offset = first.committed == null ? 0 : first.committed.offset();
+    private Finding skipFinding() {
+        var first = skips.getFirst();
         return Finding.of(
                         FindingCode.GROUP_RECORDS_REMOVED,
                         List.of(),
-                        "records were removed before the group read them: "
+                        "records were removed before the group committed them: "
                                 + DisplayText.abbreviatedList(
-                                        outOfRange.stream()
-                                                .map(p -> p.name + " (up to " + p.removed + ")")
+                                        skips.stream()
+                                                .map(p -> p.range.describe() + " of " + p.name)
                                                 .toList()))
                 .withAdvice(
                         "check what removed the records, and set the topic's retention higher than"
-                                + " the group's maximum lag")
-                .withCommand(explainCommand("record", first.partition) + " " + offset)
+                                + " the group's maximum lag; 'weir cluster acknowledge-loss' or a"
+                                + " reset of the offsets ends this report")
+                .withCommand(
+                        explainCommand("record", first.partition) + " " + first.range.startOffset())
                 .withMeasure(
-                        Measure.RECORDS,
-                        outOfRange.stream().mapToLong(PartitionLag::removed).sum());
+                        Measure.RECORDS, skips.stream().mapToLong(p -> p.range.records()).sum());
     }
 
     private Finding unownedFinding() {

@@ -14,11 +14,13 @@ import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.PartitionState;
 
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SortedMap;
+import java.util.TreeMap;
 
 /// The input to the health evaluation: one node's view of the metadata and the status reports that
 /// it collected from the other nodes. Immutable.
@@ -69,6 +71,16 @@ public record ClusterFacts(
         return clusterStatus.nodes().values().stream()
                 .filter(report -> !isDecommissioned(report.nodeId()))
                 .toList();
+    }
+
+    /// Returns one report for each group, sorted by name. Two coordinators can report the same group
+    /// during a coordinator change.
+    Collection<NodeReport.GroupReport> groupReports() {
+        var reports = new TreeMap<String, NodeReport.GroupReport>();
+        for (var node : clusterStatus.nodes().values()) {
+            node.groups().forEach(report -> reports.put(report.summary().group(), report));
+        }
+        return reports.values();
     }
 
     private boolean isDecommissioned(int id) {

@@ -23,6 +23,10 @@ import java.util.Optional;
 /// @param faultTolerance empty if the evaluating node's metadata may be out of date
 /// @param counts empty if the evaluating node's metadata may be out of date
 /// @param lag empty if some groups or partitions were not reported and no other group lags
+/// @param skips the unacknowledged skips of consumer groups that the caller may see, sorted by
+///   group, topic and partition; at most as many as one request can acknowledge
+/// @param skippedRecords the number of unacknowledged skipped offsets of all consumer groups; empty
+///   if some groups or partitions were not reported and no other group has any
 public record ClusterHealth(
         Status status,
         boolean isReady,
@@ -35,7 +39,9 @@ public record ClusterHealth(
         Optional<QuorumHealth> quorum,
         Optional<FaultTolerance> faultTolerance,
         Optional<Counts> counts,
-        Optional<Lag> lag) {
+        Optional<Lag> lag,
+        List<SkippedRecords> skips,
+        Optional<Long> skippedRecords) {
 
     /// The overall state of the cluster.
     @StableConstants

@@ -27,6 +27,8 @@ public record ClusterNotice(Code code, String title, String detail, String comma
         SINGLE_REPLICA_TOPICS,
         TOPICS_WITHOUT_SPARE_REPLICA,
         REPLICAS_SHARE_RACK,
-        UPGRADE_NOT_FINALIZED
+        UPGRADE_NOT_FINALIZED,
+        IDLE_GROUP_MISSED_RECORDS,
+        IDLE_GROUP_RECORDS_EXPIRING
     }
 }

@@ -59,6 +59,7 @@ public final class HealthEvaluator {
     private final UnhealthyPartitionFindings partitions;
     private final BlockedReassignmentFindings reassignments;
     private final LaggingGroups groups;
+    private final RetentionFindings retention;
 
     /// Empty unless the metadata is current.
     private final Optional<LayoutAdvice> layout;
@@ -73,6 +74,7 @@ public final class HealthEvaluator {
         partitions = UnhealthyPartitionFindings.of(facts, quorum.isPresent());
         reassignments = BlockedReassignmentFindings.of(facts);
         groups = LaggingGroups.of(facts);
+        retention = RetentionFindings.of(facts);
         layout =
                 isMetadataCurrent
                         ? quorum.map(known -> LayoutAdvice.of(facts, known))
@@ -106,6 +108,7 @@ public final class HealthEvaluator {
         }
         layout.ifPresent(advice -> findings.addAll(advice.findings()));
         findings.addAll(LossFindings.of(facts.image(), facts.visibility()));
+        findings.addAll(retention.findings());
         findings.addAll(groups.findings());
         findings.sort(MOST_URGENT_FIRST);
     }
@@ -148,7 +151,9 @@ public final class HealthEvaluator {
                         advice ->
                                 FaultTolerance.of(facts, quorum.orElseThrow(), advice.commands())),
                 isMetadataCurrent ? Optional.of(counts) : Optional.empty(),
-                isLagKnown() || lag.maxMs() > 0 ? Optional.of(lag) : Optional.empty());
+                isLagKnown() || lag.maxMs() > 0 ? Optional.of(lag) : Optional.empty(),
+                retention.visibleSkips(),
+                Optional.of(retention.skippedRecords()).filter(count -> count > 0 || isLagKnown()));
     }
 
     private List<ClusterNotice> notices(int runningReassignments) {
@@ -156,7 +161,9 @@ public final class HealthEvaluator {
             return List.of();
         }
         var operations = ClusterNotices.of(facts, runningReassignments);
-        return Stream.concat(operations.stream(), layout.get().notices().stream()).toList();
+        return Stream.of(operations, layout.get().notices(), retention.notices())
+                .flatMap(List::stream)
+                .toList();
     }
 
     private Status status() {

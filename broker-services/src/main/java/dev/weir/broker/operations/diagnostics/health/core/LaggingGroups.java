@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.TreeMap;
 
 /// Determines which consumer groups lag enough to be reported as a health problem.
 ///
@@ -54,18 +53,12 @@ record LaggingGroups(List<LaggingGroup> groups, int ignored, int unknown) {
             boolean isHidden) {}
 
     static LaggingGroups of(ClusterFacts facts) {
-        // Two coordinators can report the same group during a coordinator change; only one report
-        // is kept.
-        var reports = new TreeMap<String, GroupReport>();
-        for (var node : facts.clusterStatus().nodes().values()) {
-            node.groups().forEach(report -> reports.put(report.summary().group(), report));
-        }
-        // The coordinator of a share group reports its problems.
-        reports.values().removeIf(report -> report.share().isPresent());
+        // The coordinator of a share group evaluates its lag.
+        var reports = facts.groupReports().stream().filter(each -> each.share().isEmpty()).toList();
         var groups = new ArrayList<LaggingGroup>();
         int ignored = 0;
         int unknown = 0;
-        for (var report : reports.values()) {
+        for (var report : reports) {
             var lag =
                     Objects.requireNonNull(
                             facts.clusterStatus().groups().get(report.summary().group()));
@@ -173,7 +166,8 @@ record LaggingGroups(List<LaggingGroup> groups, int ignored, int unknown) {
                                 + DisplayText.records(group.records)
                                 + " and has grown since it was last active. Start a consumer, or"
                                 + " delete the group if it is no longer needed. After 24 hours"
-                                + " without activity it is no longer reported.")
+                                + " without activity it is reported only when retention nears"
+                                + " its records.")
                 .withSinceMs(group.stoppedSinceMs.orElse(0));
     }
 

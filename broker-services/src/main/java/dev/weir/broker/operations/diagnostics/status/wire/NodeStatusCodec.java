@@ -38,13 +38,16 @@ import dev.weir.broker.operations.diagnostics.status.core.NodeReport.LedPartitio
 import dev.weir.broker.operations.diagnostics.status.core.NodeReport.ProcessInfo;
 import dev.weir.broker.operations.diagnostics.status.core.ShareProgress;
 import dev.weir.broker.service.group.core.CommittedOffset;
+import dev.weir.broker.service.group.core.SkippedRange;
 import dev.weir.broker.service.group.wire.GroupDescriptionMessages;
+import dev.weir.broker.service.group.wire.GroupOffsetMessages;
 import dev.weir.common.TopicIdPartition;
 
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -200,6 +203,9 @@ public final class NodeStatusCodec {
             if (committed != null) {
                 position.setCommittedOffset(committed.offset())
                         .setCommittedAtMs(committed.committedAtMs());
+                if (!committed.skipped().equals(SkippedRange.NONE)) {
+                    position.setSkipped(GroupOffsetMessages.toMessage(committed.skipped()));
+                }
             }
             var progress = group.share().map(share -> share.positions().get(id)).orElse(null);
             if (progress != null) {
@@ -268,7 +274,11 @@ public final class NodeStatusCodec {
                 offsets.put(
                         id,
                         new CommittedOffset(
-                                position.getCommittedOffset(), "", position.getCommittedAtMs()));
+                                position.getCommittedOffset(),
+                                OptionalInt.empty(),
+                                "",
+                                position.getCommittedAtMs(),
+                                GroupOffsetMessages.fromMessage(position.getSkipped())));
             }
             if (!position.getOwner().isEmpty()) {
                 owners.put(id, position.getOwner());

@@ -18,11 +18,13 @@ import dev.weir.broker.operations.diagnostics.status.core.NodeReport.Directory;
 import dev.weir.broker.operations.diagnostics.status.core.NodeReport.GroupReport;
 import dev.weir.broker.operations.diagnostics.status.core.NodeReport.LedPartition;
 import dev.weir.broker.operations.diagnostics.status.core.NodeReport.ProcessInfo;
+import dev.weir.broker.operations.diagnostics.status.core.ShareProgress;
 import dev.weir.broker.service.group.core.CommittedOffset;
 import dev.weir.broker.service.group.core.GroupSummary;
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.Endpoint;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerMembership;
@@ -31,6 +33,7 @@ import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.BrokerRemoved;
 import dev.weir.metadata.record.BrokerUnfenced;
+import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
@@ -108,6 +111,8 @@ final class ClusterFactsBuilder {
     final List<MetadataRecord> extraRecords = new ArrayList<>();
 
     long lastWriteMs = NOW_MS;
+    long logStartOffset;
+    long logBytes;
     final Map<Integer, Long> fencedSinceMs = new HashMap<>();
     final Map<String, LagTrend> trends = new HashMap<>();
 
@@ -160,6 +165,30 @@ final class ClusterFactsBuilder {
                 isSubscribed,
                 Map.of(PARTITION, new CommittedOffset(offset, "", NOW_MS - idleMs)),
                 idleMs);
+    }
+
+    void groupAt(String name, int members, boolean isSubscribed, CommittedOffset offset) {
+        add(name, members, isSubscribed, Map.of(PARTITION, offset), 0);
+    }
+
+    /// Adds a share group whose oldest unfinished record is at offset 0, and is `lagMs` old.
+    void shareGroup(
+            String name, int members, long lagMs, ShareProgress.Position position, String... codes) {
+        recordTimes.put(new RecordPosition(PARTITION, 0), NOW_MS - lagMs);
+        var state = members == 0 ? GroupSummary.State.EMPTY : GroupSummary.State.STABLE;
+        groups.add(
+                new GroupReport(
+                        new GroupSummary(name, state, members, false),
+                        Map.of(PARTITION, new CommittedOffset(0, "", 0)),
+                        Map.of(),
+                        new TreeSet<>(),
+                        Map.of(),
+                        0,
+                        Optional.of(new ShareProgress(Map.of(PARTITION, position), List.of(codes)))));
+    }
+
+    void configureTopic(String key, String value) {
+        extraRecords.add(new ConfigSet(new ConfigScope.Topic(PARTITION.topicId()), key, value));
     }
 
     void groupWithoutCommits(String name) {
@@ -233,10 +262,10 @@ final class ClusterFactsBuilder {
         var led =
                 new LedPartition(
                         PARTITION,
-                        0,
+                        logBytes,
                         0,
                         OptionalLong.of(lastWriteMs),
-                        0,
+                        logStartOffset,
                         END_OFFSET,
                         END_OFFSET,
                         isLeaderCorrupt);
