@@ -76,6 +76,11 @@ public final class CliErrorHandler {
 
     /// Returns the message to show for `e`, without the "error: " prefix.
     public static String describe(Throwable e) {
+        // Gson and Kafka's client wrap this error in exceptions that blame the input's syntax.
+        if (causes(e).anyMatch(CliErrorHandler::isHeapExhausted)) {
+            return "out of memory: check that the input files are the right ones, or set WEIR_HEAP to more than %dm"
+                    .formatted(Runtime.getRuntime().maxMemory() >> 20);
+        }
         return switch (e) {
             case ExpectedFailure _, TlsException _ -> text(e);
             case ClientException failure -> text(failure) + " (" + failure.reason() + ")";
@@ -89,6 +94,11 @@ public final class CliErrorHandler {
                             + text(e)
                             + ": please report it, with the stack trace that WEIR_DEBUG=1 prints";
         };
+    }
+
+    private static boolean isHeapExhausted(Throwable e) {
+        return e instanceof OutOfMemoryError
+                && String.valueOf(e.getMessage()).startsWith("Java heap space");
     }
 
     private static String describeIo(IOException e) {

@@ -2,18 +2,20 @@
 package dev.weir.cli.migrate;
 
 import dev.weir.address.HostPort;
+import dev.weir.cli.argument.SmallFiles;
 
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 
 /// The addresses of the source Kafka cluster and the settings for connecting to it. Kafka's client
 /// library interprets the settings, as it does for `--command-config` of Kafka's tools.
@@ -31,7 +33,9 @@ public record SourceClientConfig(List<HostPort> bootstrap, AdminClientConfig cli
         try {
             var settings = new HashMap<Object, Object>();
             if (file != null) {
-                settings.putAll(Utils.loadProps(file.toString()));
+                var properties = new Properties();
+                properties.load(new ByteArrayInputStream(SmallFiles.read(file)));
+                settings.putAll(properties);
             }
             if ("OAUTHBEARER".equals(settings.get("sasl.mechanism"))) {
                 var url = settings.get("sasl.oauthbearer.token.endpoint.url");

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.migrate;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.nimbusds.jwt.JWTParser;
+
+import dev.weir.cli.argument.SmallFiles;
 
 import org.apache.kafka.common.config.SaslConfigs;
 import org.apache.kafka.common.security.auth.AuthenticateCallbackHandler;
@@ -13,7 +17,6 @@ import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.text.ParseException;
 import java.util.HashMap;
@@ -77,7 +80,7 @@ public final class TokenFileLogin implements AuthenticateCallbackHandler {
     /// @throws IllegalArgumentException if the file does not contain a JWT with an expiry time
     static OAuthBearerToken read(Path file) {
         try {
-            var value = Files.readString(file).strip();
+            var value = new String(SmallFiles.read(file), UTF_8).strip();
             var claims = JWTParser.parse(value).getJWTClaimsSet();
             if (claims != null && claims.getExpirationTime() != null) {
                 return new Token(

@@ -3,6 +3,7 @@ package dev.weir.cli.schema.copy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.weir.cli.argument.SmallFiles;
 import dev.weir.cli.command.CommandFailedException;
 import dev.weir.client.tls.ReloadingTls;
 
@@ -13,7 +14,6 @@ import picocli.CommandLine.Option;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.Base64;
@@ -64,8 +64,8 @@ public final class SourceRegistryOptions {
         if (credentialsFile == null) {
             return "";
         }
-        var lines =
-                Files.readString(credentialsFile).lines().filter(line -> !line.isBlank()).toList();
+        var text = new String(SmallFiles.read(credentialsFile), UTF_8);
+        var lines = text.lines().filter(line -> !line.isBlank()).toList();
         if (lines.size() != 1) {
             throw new CommandFailedException(
                     credentialsFile + " must have one line, with USER:PASSWORD or a token");
