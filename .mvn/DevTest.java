@@ -538,7 +538,13 @@ final class DevTest {
 
     private static int run(List<String> command, Path directory)
             throws IOException, InterruptedException {
-        var process = new ProcessBuilder(command).directory(directory.toFile()).inheritIO().start();
+        // Commands that tests run in their JVM would ask for confirmation on a terminal.
+        var process =
+                new ProcessBuilder(command)
+                        .directory(directory.toFile())
+                        .inheritIO()
+                        .redirectInput(Path.of("/dev/null").toFile())
+                        .start();
         Runtime.getRuntime().addShutdownHook(new Thread(process::destroy));
         return process.waitFor();
     }

@@ -81,7 +81,7 @@ seq 1 2000 | weir produce trained
 weir cluster decommission 4
 stop_node
 weir cluster health --wait
-weir topic delete trained
+weir topic delete trained --yes
 
 # Cover a crash, a leader election and a restart with existing data.
 victim=$(echo "$ready" | sed 's/.*{"id":3,"pid":\([0-9]*\),.*/\1/')

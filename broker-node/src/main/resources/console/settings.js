@@ -116,16 +116,36 @@ export function ChangeConfig({ name, configs, onClose }) {
   </>`;
 }
 
+// The node refuses the change for a compacted topic with records. A second step then explains why, and confirms it.
 export function AddPartitions({ name, current, onClose }) {
   const [total, setTotal] = useState(String(current * 2)),
     isIncrease = /^\d{1,6}$/.test(total) && Number(total) > current;
-  return html`<${Dialog} title=${`Add partitions to ${name}`} action=${isIncrease ? `Increase to ${total}` : "Increase"}
-    isReady=${isIncrease} command=${commandLine("weir topic alter", name, commandOption("--partitions", total))}
-    run=${() => call("AdminService/AlterTopic", { topic: { name }, partitions: Number(total) })} onClose=${onClose}>
+  const [isCompacted, setCompacted] = useState(false);
+  const run = async () => {
+    const request = { topic: { name }, partitions: Number(total), ...(isCompacted && { allowKeyRemapping: true }) };
+    try {
+      return await call("AdminService/AlterTopic", request);
+    } catch (error) {
+      if (isCompacted || error.reason !== "POLICY_VIOLATION") throw error;
+      setCompacted(true);
+      return KEEP_OPEN;
+    }
+  };
+  const options = [commandOption("--partitions", total), ...(isCompacted ? ["--allow-key-remapping"] : [])],
+    action = isIncrease ? `Increase to ${total}` : "Increase";
+  // The key remounts the dialog for the second step, which moves the focus to "Cancel".
+  return html`<${Dialog} key=${String(isCompacted)} title=${`Add partitions to ${name}`}
+    action=${isCompacted ? `${action} anyway` : action} isDestructive=${isCompacted} isReady=${isIncrease}
+    command=${commandLine("weir topic alter", name, ...options)} run=${run} onClose=${onClose}>
     <label>Total partitions <input inputmode="numeric" value=${total} onInput=${e => setTotal(e.target.value.trim())}/>
       </label>
     <p>The topic has ${plural(current, "partition")}. Adding partitions changes which partition a key maps to,
       and cannot be undone.</p>
+    ${
+      isCompacted &&
+      html`<p data-status="broken" role="alert">The topic is compacted. If a key maps to another partition, a new value
+        or a tombstone no longer replaces its stored value. To avoid that, copy the records to a new topic.</p>`
+    }
   </>`;
 }
 

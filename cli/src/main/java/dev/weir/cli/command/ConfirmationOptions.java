@@ -3,6 +3,8 @@ package dev.weir.cli.command;
 
 import picocli.CommandLine.Option;
 
+import java.util.Objects;
+
 /// The `--dry-run` and `--yes` options shared by commands that may delete records.
 public final class ConfirmationOptions {
 
@@ -16,7 +18,7 @@ public final class ConfirmationOptions {
     @Option(
             names = "--yes",
             description =
-                    "Delete records without asking. Without a terminal, a command that would delete"
+                    "Do not ask for confirmation. Without a terminal, a command that would delete"
                             + " records fails unless this is given.")
     private boolean isConfirmed;
 
@@ -41,15 +43,27 @@ public final class ConfirmationOptions {
     ///
     /// @param consequence the start of the error message if there is no terminal
     /// @throws CommandFailedException if there is no terminal, or the response is not `yes`
-    @SuppressWarnings("SystemConsoleNull")
-    public // since Java 25, it is null again when there is no terminal
-    static void prompt(ClientCommand command, String consequence) {
+    public static void prompt(ClientCommand command, String consequence) {
         command.out().flush();
-        var console = System.console();
-        if (console == null || !console.isTerminal() || command.isJsonOutput()) {
+        if (!hasTerminal() || command.isJsonOutput()) {
             throw new CommandFailedException(
                     consequence + ", so nothing was changed: add --yes to confirm");
         }
+        ask(command);
+    }
+
+    /// Returns whether standard input and output are a terminal, on which a user can respond.
+    @SuppressWarnings("SystemConsoleNull") // since Java 25, it is null again without a terminal
+    public static boolean hasTerminal() {
+        var console = System.console();
+        return console != null && console.isTerminal();
+    }
+
+    /// Like [#prompt(ClientCommand)], for a caller that has checked [#hasTerminal].
+    public static void ask(ClientCommand command) {
+        command.out().flush();
+        command.err().flush();
+        var console = Objects.requireNonNull(System.console());
         var response = console.readLine("This cannot be undone. Type 'yes' to continue: ");
         if (response == null || !response.strip().equals("yes")) {
             throw new CommandFailedException("not confirmed, so nothing was changed");

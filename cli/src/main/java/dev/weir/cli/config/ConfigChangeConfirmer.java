@@ -10,6 +10,7 @@ import dev.weir.cli.output.TextTable;
 import dev.weir.client.AlterMode;
 import dev.weir.common.config.ConfigUnit;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -19,11 +20,23 @@ import java.util.function.Function;
 /// @param <T> the type of the response to the change
 /// @param change sends the change in the given mode
 /// @param planOf extracts the deletion plan from a response
+/// @param irreversibleEffects extracts from a preview the other effects that cannot be undone. They
+///   are shown in a dry run, and need confirmation only on a terminal
 public record ConfigChangeConfirmer<T>(
         ClientCommand command,
         ConfirmationOptions confirmation,
         Function<AlterMode, T> change,
-        Function<T, DeletionPlan> planOf) {
+        Function<T, DeletionPlan> planOf,
+        Function<T, List<String>> irreversibleEffects) {
+
+    /// Creates a confirmer for a change whose only irreversible effect is its deletion plan.
+    public ConfigChangeConfirmer(
+            ClientCommand command,
+            ConfirmationOptions confirmation,
+            Function<AlterMode, T> change,
+            Function<T, DeletionPlan> planOf) {
+        this(command, confirmation, change, planOf, _ -> List.of());
+    }
 
     /// Applies the change and, unless the output is JSON, prints its deletion plan.
     ///
@@ -37,17 +50,25 @@ public record ConfigChangeConfirmer<T>(
             }
             return Optional.of(response);
         }
-        var plan = planOf.apply(change.apply(AlterMode.VALIDATE_ONLY));
+        var preview = change.apply(AlterMode.VALIDATE_ONLY);
+        var plan = planOf.apply(preview);
+        var effects = irreversibleEffects.apply(preview);
         boolean deletes = plan.getTotalPartitions() > 0;
         if (!deletes && !confirmation.isDryRun()) {
+            if (!effects.isEmpty() && ConfirmationOptions.hasTerminal()) {
+                warn(effects);
+                ConfirmationOptions.ask(command);
+            }
             return Optional.of(change.apply(AlterMode.KEEP_RECORDS));
         }
+        warn(effects);
         if (command.isJsonOutput()) {
             command.out()
                     .println(
                             JsonBuilder.object()
                                     .put("dryRun", true)
-                                    .put("deletionPlan", json(plan)));
+                                    .put("deletionPlan", json(plan))
+                                    .put("warnings", effects));
         } else if (deletes) {
             print(plan);
         } else {
@@ -59,6 +80,10 @@ public record ConfigChangeConfirmer<T>(
         }
         ConfirmationOptions.prompt(command);
         return Optional.of(change.apply(AlterMode.ALLOW_DELETION));
+    }
+
+    private void warn(List<String> effects) {
+        effects.forEach(effect -> command.err().println("warning: " + effect));
     }
 
     private void print(DeletionPlan plan) {

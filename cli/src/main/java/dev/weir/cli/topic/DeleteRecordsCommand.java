@@ -7,6 +7,7 @@ import dev.weir.cli.argument.PartitionArgumentResolver;
 import dev.weir.cli.argument.TimestampParser;
 import dev.weir.cli.command.ClientCommand;
 import dev.weir.cli.command.CommandFailedException;
+import dev.weir.cli.command.ConfirmationOptions;
 import dev.weir.cli.output.JsonBuilder;
 import dev.weir.cli.output.TextTable;
 import dev.weir.client.AdminResults;
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -37,7 +39,8 @@ import java.util.OptionalLong;
             "Deletes the oldest records of a topic. This cannot be undone.",
             "The records are unreadable when the command returns. A segment file is removed shortly"
                     + " after all of its records have been deleted.",
-            "Shows the new log start offset and the number of deleted records for each partition."
+            "Shows the new log start offset and the number of deleted records for each partition. On"
+                    + " a terminal, it shows them first, and asks."
         },
         footer = {
             "",
@@ -61,8 +64,7 @@ final class DeleteRecordsCommand extends ClientCommand {
             description = "Delete only from this partition. Default: all.")
     private @Nullable Integer partition;
 
-    @Option(names = "--dry-run", description = "Show what would be deleted, and delete nothing.")
-    private boolean dryRun;
+    @Mixin private DeletionOptions options = new DeletionOptions();
 
     /// The mutually exclusive options that select the first record to keep.
     static final class BeforeOptions {
@@ -115,13 +117,23 @@ final class DeleteRecordsCommand extends ClientCommand {
                 .getTopic()
                 .getPartitionsList()
                 .forEach(log -> logs.put(log.getPartition(), log));
-        if (dryRun) {
+        if (options.isDryRun()) {
             report(preview(client, partitions, position, logs), logs);
             err().println("dry run: nothing was deleted");
             return;
         }
         var positions = new LinkedHashMap<TopicPartition, StartPosition>();
         partitions.forEach(each -> positions.put(each, position));
+        if (options.mustAsk()) {
+            var confirmed = confirm(client, partitions, position, logs);
+            if (!(position instanceof StartPosition.AtOffset(var offset) && offset >= 0)) {
+                // The records that arrive while the command waits for the response are kept.
+                confirmed.forEach(
+                        each ->
+                                positions.put(
+                                        each.partition(), StartPosition.at(each.logStartOffset())));
+            }
+        }
         var results = admin.deleteRecords(positions).getPartitionsList();
         var deleted =
                 results.stream()
@@ -148,6 +160,34 @@ final class DeleteRecordsCommand extends ClientCommand {
                                                     results.size()),
                                     failure);
                         });
+    }
+
+    /// Shows the effect on the terminal and asks for confirmation.
+    ///
+    /// @return the confirmed deletions of the partitions whose leaders responded
+    private List<Deletion> confirm(
+            WeirClient client,
+            List<TopicPartition> partitions,
+            StartPosition position,
+            Map<Integer, PartitionDescription> logs) {
+        var available =
+                partitions.stream()
+                        .filter(
+                                each -> {
+                                    var log = logs.get(each.partition());
+                                    return log != null && log.hasHighWatermark();
+                                })
+                        .toList();
+        var planned = preview(client, available, position, logs);
+        table(planned, logs, "RECORDS TO DELETE").print(err());
+        if (available.size() < partitions.size()) {
+            err().printf(
+                            "%d partition(s) have no responding leader; any of their records may be"
+                                    + " deleted.%n",
+                            partitions.size() - available.size());
+        }
+        ConfirmationOptions.ask(this);
+        return planned;
     }
 
     private static List<Deletion> preview(
@@ -188,18 +228,23 @@ final class DeleteRecordsCommand extends ClientCommand {
             out().println(
                             JsonBuilder.object()
                                     .put("topic", topic)
-                                    .put("dryRun", dryRun)
+                                    .put("dryRun", options.isDryRun())
                                     .put("partitions", each));
             return;
         }
-        var table = new TextTable("PARTITION", "LOG START", "RECORDS DELETED");
+        table(deleted, logs, "RECORDS DELETED").print(out());
+    }
+
+    private static TextTable table(
+            List<Deletion> deleted, Map<Integer, PartitionDescription> logs, String countTitle) {
+        var table = new TextTable("PARTITION", "LOG START", countTitle);
         deleted.forEach(
                 result ->
                         table.add(
                                 result.partition().partition(),
                                 result.logStartOffset(),
                                 records(result, logs)));
-        table.print(out());
+        return table;
     }
 
     /// Returns the number of offsets deleted, which for a compacted topic may exceed the number of

@@ -25,6 +25,7 @@ import dev.weir.client.TopicChange;
 import dev.weir.client.WeirClient;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigUnit;
+import dev.weir.common.text.TextEscaper;
 
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +36,7 @@ import picocli.CommandLine.Parameters;
 
 import java.io.PrintWriter;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -65,7 +67,7 @@ public final class TopicCommand extends Subcommand.Group {
                 new Subcommand("list", ListTopicsCommand::new),
                 new Subcommand("describe", Describe::new),
                 new Subcommand("alter", Alter::new),
-                new Subcommand("delete", Delete::new),
+                new Subcommand("delete", DeleteTopicCommand::new),
                 new Subcommand("delete-records", DeleteRecordsCommand::new),
                 new Subcommand("salvage", SalvageCommand::new),
                 new Subcommand("resend", resend));
@@ -112,8 +114,8 @@ public final class TopicCommand extends Subcommand.Group {
         @Option(
                 names = "--if-not-exists",
                 description =
-                        "Succeed if the topic already exists, and leave it unchanged regardless of"
-                                + " the other options.")
+                        "Succeed if the topic already exists, and leave it unchanged. A warning"
+                                + " names each option from which it differs.")
         private boolean ifNotExists;
 
         @Mixin private ReplicaAssignmentOption assignment = new ReplicaAssignmentOption();
@@ -135,7 +137,22 @@ public final class TopicCommand extends Subcommand.Group {
                     throw e;
                 }
                 var existing = client.admin().describeTopic(topic);
-                print(this, existing.getTopic(), existing.getMetadataOffset(), "already exists");
+                reportExisting(newTopic, existing.getTopic(), existing.getMetadataOffset());
+            }
+        }
+
+        private void reportExisting(NewTopic wanted, TopicDescription found, long metadataOffset) {
+            var differences = TopicDifferences.between(wanted, found);
+            if (isJsonOutput()) {
+                out().println(json(found, metadataOffset).put("differences", differences));
+            } else {
+                print(this, found, metadataOffset, "already exists");
+            }
+            if (!differences.isEmpty()) {
+                var warning =
+                        "warning: topic %s differs from the options and was left unchanged: %s; 'weir topic alter' changes a topic"
+                                .formatted(topic, String.join("; ", differences));
+                err().println(TextEscaper.controls(warning));
             }
         }
     }
@@ -287,8 +304,19 @@ public final class TopicCommand extends Subcommand.Group {
         @Option(
                 names = "--partitions",
                 paramLabel = "N",
-                description = "The new total number of partitions. It cannot be reduced.")
+                description =
+                        "The new total number of partitions. It cannot be reduced, and keys map to"
+                                + " other partitions afterwards. On a terminal, the command asks"
+                                + " first.")
         private @Nullable Integer partitions;
+
+        @Option(
+                names = "--allow-key-remapping",
+                description =
+                        "Add partitions even if the topic is compacted and has records. A new value"
+                                + " or a tombstone then no longer replaces the earlier value of a"
+                                + " key that maps to another partition.")
+        private boolean allowsKeyRemapping;
 
         @Option(
                 names = "--config",
@@ -340,14 +368,32 @@ public final class TopicCommand extends Subcommand.Group {
             }
             var change =
                     new TopicChange(
-                            atLeastOne("--partitions", partitions), configs, removed, replicas);
+                            atLeastOne("--partitions", partitions),
+                            configs,
+                            removed,
+                            replicas,
+                            allowsKeyRemapping);
             new ConfigChangeConfirmer<>(
                             this,
                             confirmation,
                             mode -> client.admin().alterTopic(topic, change, mode),
-                            AlterTopicResponse::getDeletionPlan)
+                            AlterTopicResponse::getDeletionPlan,
+                            preview -> irreversibleEffects(change, preview))
                     .run()
                     .ifPresent(this::report);
+        }
+
+        private List<String> irreversibleEffects(TopicChange change, AlterTopicResponse preview) {
+            int current = preview.getTopic().getPartitionsCount();
+            if (change.partitions() <= current) {
+                return List.of();
+            }
+            var effects = new ArrayList<String>();
+            effects.add(
+                    "topic %s grows from %d to %d partitions, and partitions cannot be removed"
+                            .formatted(topic, current, change.partitions()));
+            effects.addAll(preview.getWarningsList());
+            return effects;
         }
 
         private void changeReplicationFactor(Admin admin, int factor) throws InterruptedException {
@@ -371,56 +417,10 @@ public final class TopicCommand extends Subcommand.Group {
                                         .put(
                                                 "deletionPlan",
                                                 ConfigChangeConfirmer.json(
-                                                        altered.getDeletionPlan())));
+                                                        altered.getDeletionPlan()))
+                                        .put("warnings", altered.getWarningsList()));
             } else {
                 print(this, altered.getTopic(), altered.getMetadataOffset(), "altered");
-            }
-        }
-    }
-
-    /// `weir topic delete`.
-    @Command(
-            name = "delete",
-            description =
-                    "Deletes a topic and all of its records, including those in quarantine (see"
-                            + " 'weir quarantine list'). This cannot be undone.",
-            footer = {"", "Examples:", "  weir topic delete orders"})
-    static final class Delete extends ClientCommand {
-        @Parameters(paramLabel = "TOPIC")
-        private String topic = "";
-
-        @Override
-        protected String topicName() {
-            return topic;
-        }
-
-        @Override
-        protected String missingTopicHint(String name) {
-            return TOPIC_LIST_HINT;
-        }
-
-        @Option(names = "--if-exists", description = "Succeed if the topic does not exist.")
-        private boolean ifExists;
-
-        @Override
-        protected void run(WeirClient client) {
-            var isDeleted = delete(client);
-            if (isJsonOutput()) {
-                out().println(JsonBuilder.object().put("deleted", isDeleted ? topic : null));
-            } else {
-                out().println("topic " + topic + (isDeleted ? " deleted" : " does not exist"));
-            }
-        }
-
-        private boolean delete(WeirClient client) {
-            try {
-                client.admin().deleteTopic(topic);
-                return true;
-            } catch (ClientException.Rejected e) {
-                if (ifExists && e.reason().equals(ErrorReasons.UNKNOWN_TOPIC_OR_PARTITION)) {
-                    return false;
-                }
-                throw e;
             }
         }
     }

@@ -138,6 +138,7 @@ final class ErrorsDocGenerator {
                 |---|---|---|
                 | `limit` | `MESSAGE_TOO_LARGE`, `SUBSCRIPTION_LIMIT`, `DECOMPRESSED_SIZE_EXCEEDED`; `PARTITION_LIMIT`, unless the controller reported it | The limit that was exceeded. |
                 | `log_start`, `high_watermark` | `OFFSET_OUT_OF_RANGE` | The log start offset (inclusive) and the high watermark (exclusive), which bound the readable records. |
+                | `topic`, `partition`, `offset` | `OFFSET_OUT_OF_RANGE`, for a group whose unread records were removed | The partition, and the first offset that is lost. The range ends before `log_start`. |
                 | `log_end` | `OFFSET_OUT_OF_RANGE`, for a batch that is copied with its original offsets or has a condition | The log end offset, at which the next batch must start. |
                 | `heap_too_small` | `SCHEMA_REGISTRY_UNAVAILABLE`, for lack of memory | `true` if the work needs so much of the node's heap that a retry may never succeed. |
                 | `conflict` | `OFFSET_MISMATCH` | `end_offset_changed`, `key_changed`, or `keys_unknown` if the leader does not know the keys since the condition's offset. |

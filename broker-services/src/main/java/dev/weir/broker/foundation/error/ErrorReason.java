@@ -158,9 +158,11 @@ public enum ErrorReason {
     POLICY_VIOLATION(
             Retry.NO,
             "Records cannot be deleted from a topic with `cleanup.policy=compact`, which retains"
-                    + " the latest record of each key regardless of its age.",
+                    + " the latest record of each key regardless of its age. Or a change would add"
+                    + " partitions to a compacted topic that has records.",
             "Send a tombstone (a record with the key and no value), or add `delete` to"
-                    + " `cleanup.policy`."),
+                    + " `cleanup.policy`. To add partitions although keys then map to other ones,"
+                    + " set `allow_key_remapping` (`--allow-key-remapping`)."),
     DELETION_NOT_CONFIRMED(
             Retry.NO,
             "The configuration change would delete stored records, or a partition leader could not"

@@ -204,6 +204,7 @@ public final class DefaultAdmin implements Admin {
                         .addAllReplicaAssignment(replicaLists(change.replicaAssignment()))
                         .setValidateOnly(mode == AlterMode.VALIDATE_ONLY)
                         .setAllowDeletion(mode == AlterMode.ALLOW_DELETION)
+                        .setAllowKeyRemapping(change.allowsKeyRemapping())
                         .build();
         var response =
                 mutate(

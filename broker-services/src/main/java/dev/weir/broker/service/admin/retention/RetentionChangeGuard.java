@@ -108,15 +108,6 @@ public final class RetentionChangeGuard {
                 .thenCompose(_ -> apply(request, caller, alter));
     }
 
-    /// Like the other method, with `allowsKeyRemapping`.
-    public CompletionStage<PlannedChange<TopicAdminService.TopicChange>> alterTopic(
-            RequestedTopic key,
-            TopicAdminService.AlterRequest change,
-            boolean allowsDeletion,
-            RequestContext caller) {
-        return alterTopic(key, change, allowsDeletion, true, caller);
-    }
-
     /// Fails if a valid change adds partitions to a topic that is compacted afterwards and may have
     /// records. Compaction works within a partition, so those records could never be replaced.
     private CompletionStage<Void> rejectKeyRemapping(

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.topic;
+
+import dev.weir.api.v1.TopicDescription;
+import dev.weir.cli.command.ClientCommand;
+import dev.weir.cli.command.ConfirmationOptions;
+import dev.weir.cli.output.JsonBuilder;
+import dev.weir.client.Admin;
+import dev.weir.client.ClientException;
+import dev.weir.client.ErrorReasons;
+import dev.weir.client.WeirClient;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// The `weir topic delete` command.
+@Command(
+        name = "delete",
+        description = {
+            "Deletes a topic and all of its records, including those in quarantine (see"
+                    + " 'weir quarantine list'). This cannot be undone.",
+            "On a terminal, it first shows how many records the topic has, and asks."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  weir topic delete orders --dry-run",
+            "  weir topic delete orders"
+        })
+final class DeleteTopicCommand extends ClientCommand {
+
+    @Parameters(paramLabel = "TOPIC")
+    private String topic = "";
+
+    @Option(names = "--if-exists", description = "Succeed if the topic does not exist.")
+    private boolean ifExists;
+
+    @Mixin private DeletionOptions options = new DeletionOptions();
+
+    /// What a topic stores.
+    ///
+    /// @param records the number of offsets, which exceeds the number of records after compaction
+    /// @param unknownPartitions how many partitions have no responding leader, and are not counted
+    private record Contents(int partitions, long records, int unknownPartitions) {
+
+        static Contents of(TopicDescription topic) {
+            long records = 0;
+            int unknown = 0;
+            for (var log : topic.getPartitionsList()) {
+                if (log.hasHighWatermark() && log.hasLogStartOffset()) {
+                    records += log.getHighWatermark() - log.getLogStartOffset();
+                } else {
+                    unknown++;
+                }
+            }
+            return new Contents(topic.getPartitionsCount(), records, unknown);
+        }
+
+        String describe() {
+            var known =
+                    "up to %,d record(s) in %d partition(s)"
+                            .formatted(records, partitions - unknownPartitions);
+            var unknown =
+                    "an unknown number of records in %d partition(s) without a responding leader"
+                            .formatted(unknownPartitions);
+            if (unknownPartitions == 0) {
+                return known;
+            }
+            return unknownPartitions == partitions ? unknown : known + ", " + unknown;
+        }
+    }
+
+    @Override
+    protected String topicName() {
+        return topic;
+    }
+
+    @Override
+    protected String missingTopicHint(String name) {
+        return TOPIC_LIST_HINT;
+    }
+
+    @Override
+    protected void run(WeirClient client) {
+        var admin = client.admin();
+        try {
+            if (options.isDryRun()) {
+                preview(contents(admin));
+                return;
+            }
+            if (options.mustAsk()) {
+                err().println(effect(contents(admin)));
+                ConfirmationOptions.ask(this);
+            }
+            admin.deleteTopic(topic);
+            report(/* isDeleted= */ true);
+        } catch (ClientException.Rejected e) {
+            if (!ifExists || !e.reason().equals(ErrorReasons.UNKNOWN_TOPIC_OR_PARTITION)) {
+                throw e;
+            }
+            report(/* isDeleted= */ false);
+        }
+    }
+
+    private Contents contents(Admin admin) {
+        return Contents.of(admin.describeTopic(topic).getTopic());
+    }
+
+    private String effect(Contents contents) {
+        return "This deletes topic %s with %s, and the offsets that groups have in it."
+                .formatted(topic, contents.describe());
+    }
+
+    private void preview(Contents contents) {
+        if (isJsonOutput()) {
+            out().println(
+                            JsonBuilder.object()
+                                    .put("dryRun", true)
+                                    .put("topic", topic)
+                                    .put("partitions", contents.partitions())
+                                    .put(
+                                            "records",
+                                            contents.unknownPartitions() == 0
+                                                    ? contents.records()
+                                                    : null));
+        } else {
+            out().println(effect(contents));
+        }
+        err().println("dry run: nothing was deleted");
+    }
+
+    private void report(boolean isDeleted) {
+        if (isJsonOutput()) {
+            out().println(JsonBuilder.object().put("deleted", isDeleted ? topic : null));
+        } else {
+            out().println("topic " + topic + (isDeleted ? " deleted" : " does not exist"));
+        }
+    }
+}
