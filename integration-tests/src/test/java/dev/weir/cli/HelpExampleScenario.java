@@ -272,14 +272,16 @@ final class HelpExampleScenario implements AutoCloseable {
 
     /// Starts a cluster that stands for a Kafka cluster, or whose files are read or backed up.
     private void prepareSource() throws IOException {
+        if (page.name().equals("migrate")) {
+            // The registry is a separate cluster, because only one example copies schemas.
+            startCluster(1);
+            registerSchemas();
+        }
         startCluster(1);
         createTopic("orders");
         createTopic("audit-1");
         replacements.put("kafka-\\d:909\\d", cluster().bootstrap());
         replacements.put("weir-data/node-1/data", operator.dataDir(1).toString());
-        if (page.name().equals("migrate")) {
-            registerSchemas();
-        }
         if (page.name().startsWith("log")) {
             cluster().stopAll();
         }

@@ -254,7 +254,11 @@ class TransactionToolsTest {
                         assertThat(copy).failsWithin(1, TimeUnit.SECONDS);
                     });
 
-            assertThat(copy.join().warnings()).isEmpty();
+            assertThat(copy.join().missing()).isEmpty();
+            assertThat(copy.join().warnings())
+                    .singleElement()
+                    .asString()
+                    .contains("mover still has members in the source");
         }
         assertThat(offsets(to, "migrated")).containsExactly(0);
         assertThat(new GroupOffsets(target.admin()).committed("mover").get(partition).offset())

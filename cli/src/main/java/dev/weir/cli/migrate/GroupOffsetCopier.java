@@ -10,6 +10,7 @@ import dev.weir.client.WeirClient;
 
 import org.apache.kafka.clients.admin.GroupListing;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
+import org.apache.kafka.common.GroupState;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -22,7 +23,7 @@ import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 
 /// Copies the offsets of consumer groups and share groups from the source Kafka cluster to Weir.
-/// Not thread-safe.
+/// An instance is used for one run. Not thread-safe.
 public final class GroupOffsetCopier {
 
     /// How long a run waits for the transactions that hold offsets of the groups.
@@ -32,57 +33,87 @@ public final class GroupOffsetCopier {
 
     private final WeirClient weir;
     private final SourceClusterClient source;
+    private final List<String> warnings = new ArrayList<>();
+    private final List<String> missing = new ArrayList<>();
 
     /// The result of copying the offsets.
     ///
     /// @param groups the number of groups with offsets in the migrated topics that were copied
-    /// @param warnings one line for each group that was skipped entirely or in part, with the
-    ///   reason
+    /// @param warnings one line for each difference from the source that loses nothing
+    /// @param missing one line for each group that was not copied, or only in part, with the reason
     /// @param error present if the target had no memory for some groups
-    public record Result(int groups, List<String> warnings, Optional<String> error) {}
+    public record Result(
+            int groups, List<String> warnings, List<String> missing, Optional<String> error) {}
 
     GroupOffsetCopier(WeirClient weir, SourceClusterClient source) {
         this.weir = weir;
         this.source = source;
     }
 
-    /// Copies the offsets of all groups. An offset that is already higher in the target is kept.
+    /// Copies the offsets of the selected groups. An offset that is already higher in the target is
+    /// kept.
     ///
     /// @param endOffsets the exclusive end offsets of the copied partitions, at which committed
     ///   offsets are capped
-    Result run(Map<TopicPartition, Long> endOffsets) {
+    Result run(Map<TopicPartition, Long> endOffsets, GroupFilter filter) {
         int groups = 0;
         long deadlineNs = System.nanoTime() + PENDING_OFFSETS_WAIT_NS;
-        var warnings = new ArrayList<String>();
-        var missing = new MissingGroups(warnings::add);
-        var shareGroups = new ShareGroupCopier(weir, source, warnings::add);
-        for (var listing : listGroups()) {
+        var withoutMemory = new MissingGroups(missing::add);
+        var listings = listGroups();
+        for (var pattern :
+                filter.unmatched(listings.stream().map(GroupListing::groupId).toList())) {
+            missing.add(
+                    "--group %s matches no group that the source lists: check its spelling and the user's permissions"
+                            .formatted(pattern));
+        }
+        for (var listing : listings) {
             var group = listing.groupId();
             try {
-                boolean isCopied =
-                        switch (listing.protocol()) {
-                            // A group that only commits offsets has no protocol.
-                            case "", "consumer" ->
-                                    copy(
-                                            group,
-                                            stableOffsets(
-                                                    group,
-                                                    endOffsets.keySet(),
-                                                    deadlineNs,
-                                                    warnings),
-                                            endOffsets,
-                                            warnings);
-                            case "share" -> shareGroups.copy(group, endOffsets);
-                            default -> false;
-                        };
-                groups += isCopied ? 1 : 0;
-            } catch (ClientException.Rejected e) {
-                if (!missing.addIfFull(group, e)) {
-                    warnings.add("group " + group + ": " + e.getMessage());
+                if (filter.test(group) && copy(listing, endOffsets, deadlineNs)) {
+                    groups++;
+                    warnIfActive(listing);
                 }
+            } catch (ClientException.Rejected e) {
+                if (!withoutMemory.addIfFull(group, e)) {
+                    missing.add(
+                            "Weir rejected the offsets of group %s: %s"
+                                    .formatted(group, e.getMessage()));
+                }
+            } catch (MigrationException e) {
+                if (e.isRetriable()) {
+                    throw e;
+                }
+                missing.add("group %s was not copied: %s".formatted(group, e.getMessage()));
             }
         }
-        return new Result(groups, List.copyOf(warnings), missing.error());
+        return new Result(
+                groups, List.copyOf(warnings), List.copyOf(missing), withoutMemory.error());
+    }
+
+    /// Copies a group of any type, and returns whether it has offsets in the copied topics.
+    private boolean copy(
+            GroupListing listing, Map<TopicPartition, Long> endOffsets, long deadlineNs) {
+        var group = listing.groupId();
+        return switch (listing.protocol()) {
+            // Kafka Connect's workers and Confluent's registry use a group only to elect a leader.
+            case "connect", "sr" -> false;
+            case "share" ->
+                    new ShareGroupCopier(weir, source, warnings::add, missing::add)
+                            .copy(group, endOffsets);
+            default ->
+                    commit(
+                            group,
+                            stableOffsets(group, endOffsets.keySet(), deadlineNs),
+                            endOffsets);
+        };
+    }
+
+    private void warnIfActive(GroupListing listing) {
+        if (listing.groupState().filter(GroupState.STABLE::equals).isPresent()) {
+            warnings.add(
+                    "group %s still has members in the source: records that they process from now on are delivered again in Weir"
+                            .formatted(listing.groupId()));
+        }
     }
 
     private List<GroupListing> listGroups() {
@@ -95,7 +126,7 @@ public final class GroupOffsetCopier {
     /// can be committed before its marker reaches the group, and the offsets before it would make
     /// the group process its input again.
     private Map<TopicPartition, CommittedOffset> stableOffsets(
-            String group, Set<TopicPartition> partitions, long deadlineNs, List<String> warnings) {
+            String group, Set<TopicPartition> partitions, long deadlineNs) {
         var offsets = committed(group, false);
         offsets.keySet().retainAll(partitions);
         var pending = new HashSet<>(offsets.keySet());
@@ -106,8 +137,8 @@ public final class GroupOffsetCopier {
             offsets.putAll(stable);
             pending.removeAll(stable.keySet());
             if (!pending.isEmpty() && System.nanoTime() - deadlineNs >= 0) {
-                warnings.add(
-                        "group %s has an open transaction in %d partition(s): the offsets before it were copied; migrate again after it has ended"
+                missing.add(
+                        "group %s has an open transaction in %d partition(s): only the offsets before it were copied; wait until it has ended"
                                 .formatted(group, pending.size()));
                 break;
             }
@@ -137,11 +168,10 @@ public final class GroupOffsetCopier {
     }
 
     /// Copies the offsets of a consumer group, and returns whether it has any.
-    private boolean copy(
+    private boolean commit(
             String group,
             Map<TopicPartition, CommittedOffset> sourceOffsets,
-            Map<TopicPartition, Long> endOffsets,
-            List<String> warnings) {
+            Map<TopicPartition, Long> endOffsets) {
         if (sourceOffsets.isEmpty()) {
             return false;
         }

@@ -4,13 +4,14 @@ package dev.weir.cli.migrate;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -31,15 +32,14 @@ public final class KafkaMigration implements AutoCloseable {
     private static final long QUIET_NS = TimeUnit.SECONDS.toNanos(2);
 
     private final WeirClient weir;
-    private final SourceClientConfig config;
     private final SourceClusterClient source;
     private final TopicMigrationPlanner planner;
     private final List<PartitionCopyProgress> partitions = new ArrayList<>();
     private final List<PartitionCopier> copiers = new ArrayList<>();
     private final List<Thread> threads = new ArrayList<>();
 
-    /// The number of partitions being copied, by topic.
-    private final Map<String, Integer> partitionCounts = new HashMap<>();
+    /// The latest plan of each topic that is being copied, by name.
+    private final Map<String, TopicMigrationPlan> started = new TreeMap<>();
 
     /// Creates a migration without starting it.
     ///
@@ -52,7 +52,6 @@ public final class KafkaMigration implements AutoCloseable {
     /// @param copiesSchemas whether the caller imports the schemas, so that topics can keep
     ///   validating them
     KafkaMigration(SourceClientConfig config, WeirClient weir, boolean copiesSchemas) {
-        this.config = config;
         this.weir = weir;
         this.source = new SourceClusterClient(config, SourceClusterClient.DEFAULT_RETRY_TIMEOUT);
         this.planner = new TopicMigrationPlanner(weir, source, copiesSchemas);
@@ -72,11 +71,11 @@ public final class KafkaMigration implements AutoCloseable {
         var added = new ArrayList<PartitionCopyProgress>();
         for (var topic : topics) {
             planner.apply(topic);
-            IntStream.range(partitionCounts.getOrDefault(topic.name(), 0), topic.partitions())
+            IntStream.range(startedPartitions(topic.name()), topic.partitions())
                     .mapToObj(each -> new TopicPartition(topic.name(), each))
                     .map(PartitionCopyProgress::new)
                     .forEach(added::add);
-            partitionCounts.put(topic.name(), topic.partitions());
+            started.put(topic.name(), topic);
         }
         partitions.addAll(added);
         for (int i = 0; i < Math.min(COPIERS, added.size()); i++) {
@@ -86,9 +85,7 @@ public final class KafkaMigration implements AutoCloseable {
                             .filter(index -> index % COPIERS == first)
                             .mapToObj(added::get)
                             .toList();
-            var copier =
-                    new PartitionCopier(
-                            weir, new SourceClusterClient(config, Duration.ZERO), share);
+            var copier = new PartitionCopier(weir, source.newCopierClient(), share);
             copiers.add(copier);
             threads.add(Thread.ofPlatform().name("copier-" + copiers.size()).start(copier));
         }
@@ -102,10 +99,7 @@ public final class KafkaMigration implements AutoCloseable {
             var sourceCounts = planner.partitions(filter);
             sourceCounts
                     .entrySet()
-                    .removeIf(
-                            each ->
-                                    each.getValue()
-                                            <= partitionCounts.getOrDefault(each.getKey(), 0));
+                    .removeIf(each -> each.getValue() <= startedPartitions(each.getKey()));
             var grown = Set.copyOf(sourceCounts.keySet());
             var topics = grown.isEmpty() ? List.<TopicMigrationPlan>of() : plan(grown::contains);
             start(topics);
@@ -118,9 +112,23 @@ public final class KafkaMigration implements AutoCloseable {
         }
     }
 
-    /// Returns the number of topics being copied.
-    public int topics() {
-        return partitionCounts.size();
+    private int startedPartitions(String topic) {
+        var plan = started.get(topic);
+        return plan == null ? 0 : plan.partitions();
+    }
+
+    /// Returns the topics being copied, sorted by name.
+    List<TopicMigrationPlan> topics() {
+        return List.copyOf(started.values());
+    }
+
+    /// Describes the first sign that the source uses schemas, or returns empty if there is none.
+    Optional<String> findSchemas(List<TopicMigrationPlan> topics) {
+        return new SourceSchemaDetector(source).find(topics);
+    }
+
+    SourcePermissions sourcePermissions() {
+        return new SourcePermissions(source);
     }
 
     /// Returns the number of bytes that this process has copied.
@@ -152,6 +160,35 @@ public final class KafkaMigration implements AutoCloseable {
                 .toList();
     }
 
+    /// Describes each partition in which the source deleted records before they were copied, so
+    /// that the copy does not continue its earlier records.
+    List<String> gaps() {
+        return partitions.stream()
+                .filter(each -> each.missedOffsets() > 0)
+                .map(
+                        each ->
+                                "%s: the source deleted up to %,d record(s) before they were copied"
+                                        .formatted(each.partition, each.missedOffsets()))
+                .toList();
+    }
+
+    /// Returns the sorted names of the source topics that have partitions or committed records that
+    /// were not copied. Call it after [#stop].
+    ///
+    /// @throws MigrationException if a topic was created again in the source
+    List<String> outdatedTopics(Predicate<String> filter) {
+        var sourceCounts = planner.partitions(filter);
+        var outdated = new TreeSet<>(sourceCounts.keySet());
+        outdated.removeIf(topic -> sourceCounts.getOrDefault(topic, 0) <= startedPartitions(topic));
+        for (var each : partitions) {
+            if (sourceCounts.containsKey(each.partition.topic())
+                    && source.bounds(each.partition).end() > each.nextOffset) {
+                outdated.add(each.partition.topic());
+            }
+        }
+        return List.copyOf(outdated);
+    }
+
     /// Returns whether all records are copied and the source has had no writes for two seconds.
     ///
     /// @throws MigrationException if a copier has failed
@@ -176,11 +213,15 @@ public final class KafkaMigration implements AutoCloseable {
     /// Copies the committed offsets of all groups, except where a group is already ahead in the
     /// target.
     public GroupOffsetCopier.Result copyGroups() {
+        return copyGroups(GroupFilter.ALL);
+    }
+
+    GroupOffsetCopier.Result copyGroups(GroupFilter filter) {
         var ends =
                 partitions.stream()
                         .filter(each -> each.nextOffset != PartitionCopyProgress.UNKNOWN)
                         .collect(Collectors.toMap(each -> each.partition, each -> each.nextOffset));
-        return new GroupOffsetCopier(weir, source).run(ends);
+        return new GroupOffsetCopier(weir, source).run(ends, filter);
     }
 
     /// Reads all copied partitions from both clusters and compares their records.

@@ -24,6 +24,7 @@ import picocli.CommandLine.Option;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -42,6 +43,11 @@ import java.util.concurrent.locks.LockSupport;
                 + " client may write to the target topics during the migration."
         },
         footer = {
+            "",
+            "Exit codes:",
+            "  0  with --cutover: everything was copied",
+            "  1  failed, or something is missing, such as the offsets of a group",
+            "  2  invalid arguments",
             "",
             "In three steps:",
             "  weir migrate --from kafka-1:9092 --dry-run     show what would be copied",
@@ -83,6 +89,13 @@ public final class MigrateCommand extends ClientCommand {
                             + " import' does.")
     private @Nullable String registryUrl;
 
+    @Option(
+            names = "--skip-schemas",
+            description =
+                    "Do not copy schemas. If the source has any, this option or --schema-registry"
+                            + " is required.")
+    private boolean skipsSchemas;
+
     @Mixin private SourceRegistryOptions registry = new SourceRegistryOptions();
 
     @Option(
@@ -100,6 +113,14 @@ public final class MigrateCommand extends ClientCommand {
             paramLabel = "NAME",
             description = "Do not copy the matching topics. May be repeated.")
     private List<String> excluded = List.of();
+
+    @Option(
+            names = "--group",
+            paramLabel = "NAME",
+            description =
+                    "With --cutover, copy only the matching groups; * matches any characters. May"
+                            + " be repeated. Default: all.")
+    private List<String> groups = List.of();
 
     @Option(names = "--dry-run", description = "Show what would be copied, and change nothing.")
     private boolean isDryRun;
@@ -129,12 +150,16 @@ public final class MigrateCommand extends ClientCommand {
 
     @Override
     protected void run(WeirClient client) throws IOException, GeneralSecurityException {
+        if (registryUrl != null && skipsSchemas) {
+            throw new CommandFailedException(
+                    "--schema-registry and --skip-schemas contradict each other: omit one");
+        }
+        var report = new MigrationReport(err());
         var schemas =
                 registryUrl == null
                         ? Optional.<SchemaMigration>empty()
                         : Optional.of(
-                                new SchemaMigration(
-                                        registry.open(registryUrl), client, this::printStatus));
+                                new SchemaMigration(registry.open(registryUrl), client, report));
         var brokers = Arrays.stream(from.split(",", -1)).map(MigrateCommand::broker).toList();
         try (var migration =
                 new KafkaMigration(
@@ -153,20 +178,79 @@ public final class MigrateCommand extends ClientCommand {
             if (plan.isEmpty()) {
                 throw new CommandFailedException("there is no topic to copy at " + from);
             }
-            printPlan(plan);
+            printPlan(plan, report);
+            uncopiedSchemas(migration, plan)
+                    .ifPresent(
+                            problem -> {
+                                throw new CommandFailedException(problem);
+                            });
+            var hidden = hiddenParts(migration.sourcePermissions());
+            hidden.forEach(report::warn);
             if (isDryRun) {
                 schemas.ifPresent(SchemaMigration::plan);
-                err().println("dry run: nothing was copied");
+                finishDryRun(plan, report);
                 return;
             }
             schemas.ifPresent(SchemaMigration::sync);
             migration.start(plan);
-            copy(migration, schemas);
+            copy(migration, schemas, report);
             // Once no more records are copied, the source registry has the schemas of all of them.
             migration.stop();
-            schemas.ifPresent(SchemaMigration::sync);
-            cutOver(migration);
+            migration.throwIfFailed();
+            schemas.ifPresent(SchemaMigration::finish);
+            uncopiedSchemas(migration, migration.topics()).ifPresent(report::addMissing);
+            hidden.forEach(report::addMissing);
+            cutOver(migration, report);
         }
+    }
+
+    /// Describes the problem if the source has schemas, and no option says what to do with them.
+    private Optional<String> uncopiedSchemas(
+            KafkaMigration migration, List<TopicMigrationPlan> plan) {
+        if (registryUrl != null || skipsSchemas) {
+            return Optional.empty();
+        }
+        return migration
+                .findSchemas(plan)
+                .map(
+                        "the source uses schemas (%s), and without them Weir's registry would give their ids to other schemas: copy them with --schema-registry URL, or add --skip-schemas if your applications keep their registry or need none"
+                                ::formatted);
+    }
+
+    /// Describes what the source may hide from its user, unless an option has selected it by name.
+    private List<String> hiddenParts(SourcePermissions permissions) {
+        var problem =
+                "the source's user may not describe all %1$ss, so the source may hide some: grant Describe on all %1$ss, or name those to copy with --%1$s";
+        var hidden = new ArrayList<String>();
+        if (topics.isEmpty() && permissions.mayHideTopics()) {
+            hidden.add(problem.formatted("topic"));
+        }
+        if (groups.isEmpty() && permissions.mayHideGroups()) {
+            hidden.add(problem.formatted("group"));
+        }
+        return hidden;
+    }
+
+    private void finishDryRun(List<TopicMigrationPlan> plan, MigrationReport report) {
+        if (isJsonOutput()) {
+            out().println(
+                            JsonBuilder.object()
+                                    .put("dryRun", true)
+                                    .put("plan", plan.stream().map(MigrateCommand::json).toList())
+                                    .put("warnings", report.warnings()));
+        }
+        report.status("dry run: nothing was copied");
+    }
+
+    private static JsonBuilder json(TopicMigrationPlan topic) {
+        var settings = JsonBuilder.object();
+        topic.settings().forEach(settings::put);
+        return JsonBuilder.object()
+                .put("topic", topic.name())
+                .put("partitions", topic.partitions())
+                .put("records", topic.records())
+                .put("settings", settings)
+                .put("action", targetAction(topic));
     }
 
     private static HostPort broker(String text) {
@@ -182,57 +266,45 @@ public final class MigrateCommand extends ClientCommand {
         return new TopicFilter(topics, excluded);
     }
 
-    private void printPlan(List<TopicMigrationPlan> plan) {
-        for (var topic : plan) {
-            if (!topic.omittedValidation().isEmpty()) {
-                printStatus(
-                        "warning: %s: these settings are copied only with --schema-registry: %s"
-                                .formatted(
-                                        topic.name(),
-                                        String.join(", ", topic.omittedValidation())));
+    private void printPlan(List<TopicMigrationPlan> plan, MigrationReport report) {
+        if (!isJsonOutput()) {
+            var table = new TextTable("TOPIC", "PARTITIONS", "RECORDS", "SETTINGS", "ACTION");
+            for (var topic : plan) {
+                table.add(
+                        topic.name(),
+                        topic.partitions(),
+                        topic.records(),
+                        topic.settings().isEmpty() ? "-" : topic.settings(),
+                        targetAction(topic));
             }
+            table.print(out());
+            out().flush();
         }
-        if (isJsonOutput()) {
-            return;
-        }
-        var table = new TextTable("TOPIC", "PARTITIONS", "RECORDS", "SETTINGS", "ACTION");
-        for (var topic : plan) {
-            table.add(
-                    topic.name(),
-                    topic.partitions(),
-                    topic.records(),
-                    topic.settings().isEmpty() ? "-" : topic.settings(),
-                    targetAction(topic));
-        }
-        table.print(out());
-        out().flush();
-        plan.stream()
-                .filter(topic -> !topic.unsupportedConfigs().isEmpty())
-                .forEach(
-                        topic ->
-                                err().println(
-                                                "warning: %s: these settings are not supported by Weir and are not copied: %s"
-                                                        .formatted(
-                                                                topic.name(),
-                                                                String.join(
-                                                                        ", ",
-                                                                        topic
-                                                                                .unsupportedConfigs()))));
-        plan.forEach(this::warnAboutTiering);
-        err().flush();
+        plan.forEach(topic -> warnAboutSettings(topic, report));
     }
 
-    private void warnAboutTiering(TopicMigrationPlan topic) {
+    private static void warnAboutSettings(TopicMigrationPlan topic, MigrationReport report) {
+        if (!topic.omittedValidation().isEmpty()) {
+            report.warn(
+                    "%s: these settings are copied only with --schema-registry: %s"
+                            .formatted(topic.name(), String.join(", ", topic.omittedValidation())));
+        }
+        if (!topic.unsupportedConfigs().isEmpty()) {
+            report.warn(
+                    "%s: these settings are not supported by Weir and are not copied: %s"
+                            .formatted(
+                                    topic.name(), String.join(", ", topic.unsupportedConfigs())));
+        }
         if (topic.unsupportedConfigs().contains(TieringConfigKeys.ENABLE.name() + "=true")) {
-            err().println(
-                            "warning: %s is tiered in the source, but all its records will be on Weir's disks: to tier it, set remote.storage.url with 'weir cluster config' and run this command again"
-                                    .formatted(topic.name()));
+            report.warn(
+                    "%s is tiered in the source, but all its records will be on Weir's disks: to tier it, set remote.storage.url with 'weir cluster config' and run this command again"
+                            .formatted(topic.name()));
         } else if (Boolean.parseBoolean(topic.settings().get(TieringConfigKeys.ENABLE.name()))
                 && Boolean.parseBoolean(
                         topic.settings().get(TieringConfigKeys.COPY_DISABLE.name()))) {
-            err().println(
-                            "warning: %s has remote.log.copy.disable=true, so the records in the source's remote tier will be on Weir's disks: check that they fit"
-                                    .formatted(topic.name()));
+            report.warn(
+                    "%s has remote.log.copy.disable=true, so the records in the source's remote tier will be on Weir's disks: check that they fit"
+                            .formatted(topic.name()));
         }
     }
 
@@ -246,16 +318,18 @@ public final class MigrateCommand extends ClientCommand {
 
     /// Monitors the copy and reports progress periodically. Returns only with `--cutover`, once the
     /// copy has caught up and the source is idle.
-    private void copy(KafkaMigration migration, Optional<SchemaMigration> schemas) {
+    private void copy(
+            KafkaMigration migration, Optional<SchemaMigration> schemas, MigrationReport report) {
         var progress = new ProgressLine(err());
         long nextReportNs = System.nanoTime() + REPORT_INTERVAL_NS;
-        while (!isCutover || !migration.isQuiet() || !syncTopics(migration, progress)) {
+        while (!isCutover || !migration.isQuiet() || !syncTopics(migration, progress, report)) {
             migration.throwIfFailed();
             progress.update(() -> state(migration));
             if (System.nanoTime() - nextReportNs > 0) {
                 progress.done();
-                printStatus(state(migration));
-                var _ = syncTopics(migration, progress);
+                report.status(state(migration));
+                migration.gaps().forEach(report::warn);
+                var _ = syncTopics(migration, progress, report);
                 schemas.ifPresent(SchemaMigration::syncIfDue);
                 nextReportNs = System.nanoTime() + REPORT_INTERVAL_NS;
             }
@@ -267,11 +341,12 @@ public final class MigrateCommand extends ClientCommand {
     /// Starts copying the topics and partitions that were added to the source since the last check.
     ///
     /// @return `true` only if the source responded and nothing was added
-    private boolean syncTopics(KafkaMigration migration, ProgressLine progress) {
+    private boolean syncTopics(
+            KafkaMigration migration, ProgressLine progress, MigrationReport report) {
         var added = migration.copyNewTopics(topicFilter());
         if (added.isPresent() && !added.get().isEmpty()) {
             progress.done();
-            printPlan(added.get());
+            printPlan(added.get(), report);
         }
         return added.isPresent() && added.get().isEmpty();
     }
@@ -282,53 +357,58 @@ public final class MigrateCommand extends ClientCommand {
                 + migration.blocker().map(reason -> "; " + reason).orElse("");
     }
 
-    private void printStatus(String line) {
-        err().println(line);
-        err().flush();
-    }
-
-    private void cutOver(KafkaMigration migration) {
+    private void cutOver(KafkaMigration migration, MigrationReport report) {
         for (var topic : migration.deletedTopics()) {
-            printStatus(
-                    "warning: "
-                            + topic
-                            + " was deleted from the source; the records already copied are kept");
+            report.warn(
+                    topic + " was deleted from the source; the records already copied are kept");
         }
-        var groups = migration.copyGroups();
-        groups.warnings().forEach(reason -> printStatus("warning: " + reason));
-        PartitionVerifier.Result verification = null;
-        if (!skipsVerification) {
-            printStatus("comparing ...");
-            verification = migration.verify();
-            if (verification.unverified() > 0) {
-                printStatus(
-                        ("warning: %,d records of compacted topics exist only in the source or only"
-                             + " in Weir; compaction may have removed them, but there are too many"
-                             + " to verify that")
-                                .formatted(verification.unverified()));
-            }
+        migration.gaps().forEach(report::warn);
+        var copied = migration.copyGroups(new GroupFilter(groups));
+        copied.warnings().forEach(report::warn);
+        copied.missing().forEach(report::addMissing);
+        var verification = skipsVerification ? null : verify(migration, report);
+        for (var topic : migration.outdatedTopics(topicFilter())) {
+            report.addMissing(
+                    topic + " has changed in the source during the cutover: stop its producers");
         }
-        if (groups.error().isPresent()) {
-            throw new CommandFailedException(TextEscaper.controls(groups.error().get()));
-        }
+        int topicCount = migration.topics().size();
         if (isJsonOutput()) {
             out().println(
                             JsonBuilder.object()
-                                    .put("topics", migration.topics())
-                                    .put("groups", groups.groups())
+                                    .put("complete", report.missing().isEmpty())
+                                    .put("topics", topicCount)
+                                    .put("groups", copied.groups())
                                     .put("copiedBytes", migration.copiedBytes())
                                     .put(
                                             "equalRecords",
                                             verification == null ? null : verification.equal())
                                     .put(
                                             "removedRecords",
-                                            verification == null ? null : verification.removed()));
-            return;
+                                            verification == null ? null : verification.removed())
+                                    .put("missing", report.missing())
+                                    .put("warnings", report.warnings()));
         }
-        out().println(
-                        "migration complete (topics: %d, groups: %d%s): start your applications with the new address"
-                                .formatted(
-                                        migration.topics(), groups.groups(), text(verification)));
+        if (copied.error().isPresent()) {
+            throw new CommandFailedException(TextEscaper.controls(copied.error().get()));
+        }
+        report.requireComplete();
+        if (!isJsonOutput()) {
+            out().println(
+                            "migration complete (topics: %d, groups: %d%s): start your applications with the new address"
+                                    .formatted(topicCount, copied.groups(), text(verification)));
+        }
+    }
+
+    private static PartitionVerifier.Result verify(
+            KafkaMigration migration, MigrationReport report) {
+        report.status("comparing ...");
+        var verification = migration.verify();
+        if (verification.unverified() > 0) {
+            report.warn(
+                    "%,d records of compacted topics exist only in the source or only in Weir; compaction may have removed them, but there are too many to verify that"
+                            .formatted(verification.unverified()));
+        }
+        return verification;
     }
 
     private static String text(PartitionVerifier.@Nullable Result verification) {

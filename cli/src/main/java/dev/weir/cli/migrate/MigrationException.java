@@ -41,6 +41,15 @@ public final class MigrationException extends RuntimeException implements Expect
         return new MigrationException(Kind.FATAL, message, cause);
     }
 
+    /// Reports that the records in Weir are not those of the source topic.
+    static MigrationException notACopy(String evidence) {
+        return fatal(
+                evidence
+                        + ", so the source topic was created again or has lost records, or another"
+                        + " client has written to it in Weir; delete the topic in Weir, or skip it"
+                        + " with --exclude");
+    }
+
     static MigrationException retriable(String message) {
         return new MigrationException(Kind.RETRIABLE, message, null);
     }

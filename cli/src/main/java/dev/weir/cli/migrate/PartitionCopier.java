@@ -126,10 +126,13 @@ final class PartitionCopier implements Runnable {
         var partition = progress.partition;
         long end = offsets.endOffset(partition);
         var sourceBounds = source.bounds(partition);
+        if (end > 0) {
+            // Offsets are requested by name. Unlike that request, a fetch checks the topic's id.
+            var _ = source.fetch(partition, sourceBounds.end(), 0);
+        }
         if (end > sourceBounds.end()) {
-            throw MigrationException.fatal(
-                    ("%s ends at offset %d in Weir but at %d in the source, so another client has"
-                         + " written to it; delete the topic in Weir, or skip it with --exclude")
+            throw MigrationException.notACopy(
+                    "%s ends at offset %d in Weir but at %d in the source"
                             .formatted(partition, end, sourceBounds.end()));
         }
         if (offsets.offsetFor(partition, StartPosition.EARLIEST) < sourceBounds.start()
@@ -173,17 +176,20 @@ final class PartitionCopier implements Runnable {
     private PartitionData skipRemoved(PartitionCopyProgress progress, long start) {
         var partition = progress.partition;
         if (progress.nextOffset > start) {
-            throw MigrationException.fatal(
-                    partition
-                            + " is shorter in the source than in Weir: the source topic was"
-                            + " recreated");
+            // Reports a new topic id, if that is the cause.
+            var _ = source.refresh();
+            throw MigrationException.notACopy(partition + " is shorter in the source than in Weir");
         }
         var first = source.fetch(partition, start, 0);
         var gap = new ArrayList<ByteBuffer>();
         long gapEnd = Math.min(SourceBatchConverter.firstOffset(first).orElse(start), start);
         CopiedBatches.fillGap(gap, progress.nextOffset, gapEnd);
         gap.forEach(CopiedBatches::finalizeBatch);
+        long from = progress.nextOffset;
         write(progress, gap);
+        if (from > 0) {
+            progress.onMissed(start - from);
+        }
         return first;
     }
 

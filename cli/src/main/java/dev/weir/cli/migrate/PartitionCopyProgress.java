@@ -41,6 +41,10 @@ final class PartitionCopyProgress {
 
     private final AtomicLong copiedBytes = new AtomicLong();
 
+    /// The number of offsets after the start of the copy that the source deleted before they were
+    /// copied.
+    private final AtomicLong missedOffsets = new AtomicLong();
+
     // Accessed only by the copier thread.
     private long missingSinceNs;
     private long backoffUntilNs;
@@ -51,6 +55,14 @@ final class PartitionCopyProgress {
 
     long copiedBytes() {
         return copiedBytes.get();
+    }
+
+    long missedOffsets() {
+        return missedOffsets.get();
+    }
+
+    void onMissed(long offsets) {
+        missedOffsets.addAndGet(offsets);
     }
 
     /// Returns the number of records left to copy, or 0 if it is unknown.

@@ -9,9 +9,6 @@ import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.record.Record;
-import dev.weir.record.RecordBatch;
-
-import org.apache.kafka.common.protocol.Errors;
 
 import java.time.Duration;
 import java.util.OptionalLong;
@@ -23,9 +20,9 @@ import java.util.OptionalLong;
 /// in a compacted topic, because its key has a newer record.
 public final class PartitionVerifier {
 
-    /// The fetch wait time. A fetch returns as soon as it has records, but the broker may have to
-    /// read them from remote storage.
-    private static final int FETCH_WAIT_MS = 10_000;
+    /// How many offsets at the end of a copy are compared before it is resumed. The last one alone
+    /// is often a transaction marker, which has no record.
+    private static final int RESUME_CHECK_OFFSETS = 100;
 
     private static final Duration POLL_TIMEOUT = Duration.ofSeconds(30);
 
@@ -58,7 +55,9 @@ public final class PartitionVerifier {
     /// @throws MigrationException at the first difference
     Result verify(long endOffset, boolean isCompacted) {
         try (var reader = weir.reader(ReaderConfig.DEFAULT);
-                var sourceRecords = new SourceRecords(source.bounds(partition).start(), endOffset);
+                var sourceRecords =
+                        new SourceRecordCursor(
+                                source, partition, source.bounds(partition).start(), endOffset);
                 var targetRecords =
                         new TargetRecords(
                                 reader,
@@ -208,52 +207,36 @@ public final class PartitionVerifier {
     }
 
     private MigrationException mismatch(long offset, String reason) {
-        return MigrationException.fatal(
-                "%s differs at offset %d (%s), so another client has written to it; delete the topic in Weir, or skip it with --exclude"
-                        .formatted(partition, offset, reason));
+        return MigrationException.notACopy(
+                "%s differs at offset %d (%s)".formatted(partition, offset, reason));
     }
 
-    /// Checks that the target's last record equals the source's record at that offset. A difference
-    /// means that another client wrote to the target.
+    /// Checks that the target's last records equal those that the source has at their offsets.
     ///
     /// @param end the target's end offset, greater than 0
     /// @throws MigrationException if the records differ
-    void verifyLastRecord(long end) {
+    void verifyLastRecords(long end) {
         if (source.bounds(partition).end() < end) {
             throw mismatch(end - 1, "the record is missing in the source");
         }
+        long from = Math.max(0, end - RESUME_CHECK_OFFSETS);
         try (var reader = weir.reader(ReaderConfig.DEFAULT);
-                var sourceRecords = new SourceRecords(end - 1, end);
-                var targetRecords = new TargetRecords(reader, end - 1, end)) {
-            var expected = sourceRecords.peek();
-            var found = targetRecords.peek();
-            if (expected != null && found != null) {
-                requireEqual(expected, found);
+                var sourceRecords = new SourceRecordCursor(source, partition, from, end);
+                var targetRecords = new TargetRecords(reader, from, end)) {
+            while (true) {
+                switch (Next.of(sourceRecords, targetRecords)) {
+                    case Next.Both(var expected, var found) -> {
+                        requireEqual(expected, found);
+                        sourceRecords.remove();
+                        targetRecords.remove();
+                    }
+                    case Next.OnlyInSource _ -> sourceRecords.remove();
+                    case Next.OnlyInTarget _ -> targetRecords.remove();
+                    case Next.End _ -> {
+                        return;
+                    }
+                }
             }
-        }
-    }
-
-    /// A cursor over the source partition.
-    private final class SourceRecords extends PartitionRecordCursor {
-
-        SourceRecords(long startOffset, long endOffset) {
-            super(startOffset, endOffset);
-        }
-
-        @Override
-        void fetch(long offset) {
-            var fetched = source.fetch(partition, offset, FETCH_WAIT_MS);
-            if (fetched.errorCode() == Errors.OFFSET_OUT_OF_RANGE.code()) {
-                skipTo(Math.max(offset + 1, startOffset()));
-                return;
-            }
-            var batches = SourceBatchConverter.convert(partition, fetched, offset);
-            batches.forEach(batch -> add(RecordBatch.peek(batch, 0)));
-        }
-
-        @Override
-        long startOffset() {
-            return source.bounds(partition).start();
         }
     }
 

@@ -10,10 +10,9 @@ import dev.weir.cli.schema.copy.SourceRegistry;
 import dev.weir.client.ClientException;
 import dev.weir.client.WeirClient;
 
-import java.util.HashSet;
-import java.util.Set;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 
 /// Keeps copying the source's schema registry during a migration, because producers register
 /// further schemas until the cutover. Not thread-safe.
@@ -22,32 +21,40 @@ final class SchemaMigration {
 
     private final SourceRegistry source;
     private final SchemaImporter importer;
-    private final Consumer<String> status;
-    private final Set<String> reportedWarnings = new HashSet<>();
+    private final MigrationReport report;
+    private final List<String> omitted = new ArrayList<>();
     private long nextSyncNs = System.nanoTime();
 
-    /// @param status receives lines for the operator
-    SchemaMigration(SourceRegistry source, WeirClient target, Consumer<String> status) {
+    SchemaMigration(SourceRegistry source, WeirClient target, MigrationReport report) {
         this.source = source;
         this.importer = new SchemaImporter(target);
-        this.status = status;
+        this.report = report;
     }
 
     /// Compares the registries and reports the result, without changing anything.
     SchemaImportPlan plan() {
-        var plan = importer.plan(source.export(this::warnOnce), Purpose.IMPORT);
-        plan.warnings().forEach(this::warnOnce);
-        status.accept(plan.summary());
+        omitted.clear();
+        var plan = importer.plan(source.export(report::warn, omitted::add), Purpose.IMPORT);
+        omitted.forEach(report::warn);
+        plan.warnings().forEach(report::warn);
+        report.status(plan.summary());
         return plan;
     }
 
     /// Copies the missing schemas, or throws.
     void sync() {
         try {
-            importer.apply(plan(), this::warnOnce);
+            importer.apply(plan(), report::warn);
         } finally {
             nextSyncNs = System.nanoTime() + SYNC_INTERVAL_NS;
         }
+    }
+
+    /// Like [#sync], for the last time. The schemas that cannot be copied count as missing.
+    void finish() {
+        sync();
+        omitted.forEach(
+                each -> report.addMissing(each + "; if no record needs it, use --skip-schemas"));
     }
 
     /// Like [#sync], at most once a minute. A failure is only reported, so that records are still
@@ -59,14 +66,8 @@ final class SchemaMigration {
         try {
             sync();
         } catch (CommandFailedException | ClientException e) {
-            status.accept(
+            report.status(
                     "warning: the schemas are not up to date: " + CliErrorHandler.describe(e));
-        }
-    }
-
-    private void warnOnce(String warning) {
-        if (reportedWarnings.add(warning)) {
-            status.accept("warning: " + warning);
         }
     }
 }

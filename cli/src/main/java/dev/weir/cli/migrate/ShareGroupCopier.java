@@ -29,8 +29,15 @@ final class ShareGroupCopier {
     private final WeirClient weir;
     private final SourceClusterClient source;
     private final Consumer<String> warnings;
+    private final Consumer<String> missing;
 
-    ShareGroupCopier(WeirClient weir, SourceClusterClient source, Consumer<String> warnings) {
+    /// @param missing receives a line for each group whose settings could not be copied
+    ShareGroupCopier(
+            WeirClient weir,
+            SourceClusterClient source,
+            Consumer<String> warnings,
+            Consumer<String> missing) {
+        this.missing = missing;
         this.weir = weir;
         this.source = source;
         this.warnings = warnings;
@@ -69,8 +76,8 @@ final class ShareGroupCopier {
         try {
             copySettings(group);
         } catch (MigrationException | ClientException.Rejected e) {
-            warnings.accept(
-                    "the settings of share group %s were not copied (%s): set them with 'weir group config'"
+            missing.accept(
+                    "the settings of share group %s were not copied: %s"
                             .formatted(group, e.getMessage()));
         }
         return true;

@@ -16,7 +16,9 @@ import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartiti
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.apache.kafka.common.requests.MetadataRequest;
@@ -30,6 +32,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
@@ -53,28 +57,58 @@ final class SourceClusterClient implements AutoCloseable {
     private static final int FETCH_BYTES = 4 << 20;
 
     /// The last `Fetch` version that identifies topics by name.
-    private static final short FETCH_VERSION = 12;
+    private static final short FETCH_BY_NAME_VERSION = 12;
+
+    /// The first `Fetch` version that identifies topics by id (KIP-516, Kafka 3.1).
+    private static final short FETCH_BY_ID_VERSION = 13;
 
     private final SourceClientConfig config;
     private final long retryTimeoutNs;
     private final SourceConnections connections;
     private final Map<Integer, HostPort> brokers = new HashMap<>();
     private final Map<TopicPartition, Integer> leaders = new HashMap<>();
-    private String clusterId = "";
+    private final Map<String, Uuid> latestTopicIds = new HashMap<>();
+
+    /// The ids of the topics that are being copied. Shared by all clients of a migration.
+    private final ConcurrentMap<String, Uuid> pinnedTopicIds;
+
+    private boolean hasMetadata;
     private @Nullable Admin admin;
 
     /// A partition's log start offset (inclusive) and last stable offset (exclusive).
     record Bounds(long start, long end) {}
 
     SourceClusterClient(SourceClientConfig config, Duration retryTimeout) {
+        this(config, retryTimeout, new ConcurrentHashMap<>());
+    }
+
+    private SourceClusterClient(
+            SourceClientConfig config,
+            Duration retryTimeout,
+            ConcurrentMap<String, Uuid> pinnedTopicIds) {
         this.config = config;
+        this.pinnedTopicIds = pinnedTopicIds;
         this.connections = new SourceConnections(config.client());
         this.retryTimeoutNs = retryTimeout.toNanos();
     }
 
-    /// Returns the source's cluster id, or an empty string before the first metadata response.
-    String clusterId() {
-        return clusterId;
+    /// Returns a client for another thread, which does not retry and shares the pinned topics.
+    SourceClusterClient newCopierClient() {
+        return new SourceClusterClient(config, Duration.ZERO, pinnedTopicIds);
+    }
+
+    /// Binds a topic's name to the id in the latest metadata. From then on, fetches read only that
+    /// topic, and [#refresh] fails if another one has the name. Kafka has topic ids since 2.8.
+    void pin(String topic) {
+        var id = latestTopicIds.get(topic);
+        if (id != null) {
+            pinnedTopicIds.putIfAbsent(topic, id);
+        }
+    }
+
+    /// Returns whether the latest metadata has a topic with this name and id.
+    boolean hasTopic(String topic, Uuid id) {
+        return id.equals(latestTopicIds.get(topic));
     }
 
     /// Queries a partition's current start and end offsets.
@@ -109,14 +143,16 @@ final class SourceClusterClient implements AutoCloseable {
     ///   storage
     /// @return data whose error code is `NONE` or `OFFSET_OUT_OF_RANGE`
     PartitionData fetch(TopicPartition partition, long offset, int waitMs) {
+        var id = pinnedTopicIds.getOrDefault(partition.topic(), Uuid.ZERO_UUID);
+        short version = id.equals(Uuid.ZERO_UUID) ? FETCH_BY_NAME_VERSION : FETCH_BY_ID_VERSION;
         var requested =
                 Map.of(
                         new org.apache.kafka.common.TopicPartition(
                                 partition.topic(), partition.partition()),
                         new FetchRequest.PartitionData(
-                                Uuid.ZERO_UUID, offset, -1, FETCH_BYTES, Optional.empty()));
+                                id, offset, -1, FETCH_BYTES, Optional.empty()));
         var request =
-                FetchRequest.Builder.forConsumer(FETCH_VERSION, waitMs, 1, requested)
+                FetchRequest.Builder.forConsumer(version, waitMs, 1, requested)
                         .setMaxBytes(FETCH_BYTES)
                         .isolationLevel(IsolationLevel.READ_COMMITTED);
         return withRetries(() -> fetchUntilNotThrottled(partition, request, waitMs));
@@ -140,15 +176,22 @@ final class SourceClusterClient implements AutoCloseable {
     }
 
     /// Refreshes the brokers and partition leaders.
+    ///
+    /// @throws MigrationException if a pinned topic was deleted and created again
     MetadataResponseData refresh() {
         var response = metadataFromAnyBroker();
-        clusterId = response.clusterId() == null ? "?" : response.clusterId();
+        hasMetadata = true;
         brokers.clear();
         for (var broker : response.brokers()) {
             brokers.put(broker.nodeId(), new HostPort(broker.host(), broker.port()));
         }
         leaders.clear();
+        latestTopicIds.clear();
         for (var topic : response.topics()) {
+            if (!topic.topicId().equals(Uuid.ZERO_UUID)) {
+                requirePinnedId(topic.name(), topic.topicId());
+                latestTopicIds.put(topic.name(), topic.topicId());
+            }
             for (var partition : topic.partitions()) {
                 leaders.put(
                         new TopicPartition(topic.name(), partition.partitionIndex()),
@@ -158,17 +201,39 @@ final class SourceClusterClient implements AutoCloseable {
         return response;
     }
 
+    private void requirePinnedId(String topic, Uuid id) {
+        var pinned = pinnedTopicIds.getOrDefault(topic, id);
+        if (!pinned.equals(id)) {
+            throw MigrationException.fatal(
+                    "%s was deleted and created again in the source (its id was %s, and is now %s), and Weir has the records of the earlier topic: delete it in Weir to copy the new one, or skip it with --exclude"
+                            .formatted(topic, pinned, id));
+        }
+    }
+
+    /// Sends a request that every broker can answer.
+    ApiMessage sendToAnyBroker(AbstractRequest.Builder<?> request) {
+        return withRetries(() -> fromAnyBroker(broker -> connections.send(broker, request, 0)));
+    }
+
     private MetadataResponseData metadataFromAnyBroker() {
+        return fromAnyBroker(
+                broker -> {
+                    var response =
+                            (MetadataResponseData)
+                                    connections.send(
+                                            broker, MetadataRequest.Builder.allTopics(), 0);
+                    checkError(response.errorCode(), "for the topics");
+                    return response;
+                });
+    }
+
+    private <T> T fromAnyBroker(Function<HostPort, T> call) {
         MigrationException last = null;
         var all = new ArrayList<>(brokers.values());
         all.addAll(config.bootstrap());
         for (var broker : all) {
             try {
-                var response =
-                        (MetadataResponseData)
-                                connections.send(broker, MetadataRequest.Builder.allTopics(), 0);
-                checkError(response.errorCode(), "for the topics");
-                return response;
+                return call.apply(broker);
             } catch (MigrationException e) {
                 last = e;
             }
@@ -221,9 +286,7 @@ final class SourceClusterClient implements AutoCloseable {
     /// expires.
     <T> T withRetries(Supplier<T> operation) {
         long timeoutNs =
-                clusterId.isEmpty()
-                        ? Math.min(INITIAL_RETRY_TIMEOUT_NS, retryTimeoutNs)
-                        : retryTimeoutNs;
+                hasMetadata ? retryTimeoutNs : Math.min(INITIAL_RETRY_TIMEOUT_NS, retryTimeoutNs);
         long endNs = System.nanoTime() + timeoutNs;
         while (true) {
             try {

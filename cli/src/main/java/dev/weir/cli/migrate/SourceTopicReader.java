@@ -63,13 +63,17 @@ final class SourceTopicReader {
     }
 
     /// Returns the non-internal topics that match `filter`, sorted by name. The configuration of
-    /// other topics is not requested.
+    /// other topics is not requested. It pins the topics, so that later requests do not mistake a
+    /// new topic with the same name for one of them.
     List<Topic> all(Predicate<String> filter) {
         return cluster.withRetries(
-                () ->
-                        partitions(filter).entrySet().stream()
-                                .map(each -> describe(each.getKey(), each.getValue()))
-                                .toList());
+                () -> {
+                    var partitions = partitions(filter);
+                    partitions.keySet().forEach(cluster::pin);
+                    return partitions.entrySet().stream()
+                            .map(each -> describe(each.getKey(), each.getValue()))
+                            .toList();
+                });
     }
 
     /// Returns the partition count of each matching topic, using a single metadata request.

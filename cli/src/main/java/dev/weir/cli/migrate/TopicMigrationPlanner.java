@@ -23,7 +23,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -49,16 +48,12 @@ final class TopicMigrationPlanner {
     /// @throws MigrationException if an existing target topic is not a copy of the source topic
     List<TopicMigrationPlan> plan(Predicate<String> filter) {
         var sourceTopics = topics.all(filter);
-        var targetClusterId = UUID.fromString(weir.admin().serverInfo().getClusterId());
-        var kafkaId =
-                new Uuid(
-                        targetClusterId.getMostSignificantBits(),
-                        targetClusterId.getLeastSignificantBits());
-        if (source.clusterId().equals(kafkaId.toString())) {
+        var listings = weir.admin().listTopics(false).getTopicsList();
+        if (listings.stream().anyMatch(this::isSourceTopic)) {
             throw MigrationException.fatal("--from and --bootstrap are the same cluster");
         }
         var target =
-                weir.admin().listTopics(false).getTopicsList().stream()
+                listings.stream()
                         .collect(
                                 Collectors.toMap(
                                         TopicListing::getName, TopicListing::getPartitions));
@@ -67,6 +62,12 @@ final class TopicMigrationPlanner {
         return sourceTopics.stream()
                 .map(topic -> planTopic(topic, target.getOrDefault(topic.name(), 0), defaults))
                 .toList();
+    }
+
+    /// Topic ids are random, whereas two clusters may have been given the same cluster id.
+    private boolean isSourceTopic(TopicListing topic) {
+        var id = topic.getId().asReadOnlyByteBuffer();
+        return source.hasTopic(topic.getName(), new Uuid(id.getLong(), id.getLong()));
     }
 
     private TopicMigrationPlan planTopic(
@@ -135,7 +136,8 @@ final class TopicMigrationPlanner {
         return accepted.keySet();
     }
 
-    /// Rejects an existing target topic that another client has written to.
+    /// Rejects an existing target topic that another client has written to, or that is the copy of
+    /// an earlier source topic with the same name.
     private void checkIsCopy(String topic, int partitions) {
         if (partitions == 0) {
             return;
@@ -145,7 +147,7 @@ final class TopicMigrationPlanner {
                 var partition = new TopicPartition(topic, i);
                 long end = reader.endOffset(partition);
                 if (end > reader.offsetFor(partition, StartPosition.EARLIEST)) {
-                    new PartitionVerifier(weir, source, partition).verifyLastRecord(end);
+                    new PartitionVerifier(weir, source, partition).verifyLastRecords(end);
                 }
             }
         }
@@ -186,7 +188,8 @@ final class TopicMigrationPlanner {
         settings.entrySet().removeIf(each -> each.getValue().equals(target.get(each.getKey())));
         int partitions = topic.partitions() > topic.targetPartitions() ? topic.partitions() : 0;
         if (partitions > 0 || !settings.isEmpty()) {
-            var change = new TopicChange(partitions, settings, List.of());
+            // The keys have already been remapped in the source.
+            var change = new TopicChange(partitions, settings, List.of()).withKeyRemapping(true);
             var _ = admin.alterTopic(topic.name(), change, false);
         }
     }

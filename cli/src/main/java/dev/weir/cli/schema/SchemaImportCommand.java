@@ -2,6 +2,7 @@
 package dev.weir.cli.schema;
 
 import dev.weir.cli.command.ClientCommand;
+import dev.weir.cli.command.CommandFailedException;
 import dev.weir.cli.output.JsonBuilder;
 import dev.weir.cli.schema.copy.SchemaImportPlan.Purpose;
 import dev.weir.cli.schema.copy.SchemaImporter;
@@ -14,6 +15,7 @@ import picocli.CommandLine.Option;
 
 import java.io.IOException;
 import java.security.GeneralSecurityException;
+import java.util.ArrayList;
 
 /// The `weir schema import` command, which copies another registry.
 @Command(
@@ -46,12 +48,19 @@ final class SchemaImportCommand extends ClientCommand {
     @Override
     protected void run(WeirClient client) throws IOException, GeneralSecurityException {
         var importer = new SchemaImporter(client);
-        var plan = importer.plan(source.open(url).export(this::warn), Purpose.IMPORT);
+        var omitted = new ArrayList<String>();
+        var plan = importer.plan(source.open(url).export(this::warn, omitted::add), Purpose.IMPORT);
+        omitted.forEach(this::warn);
         plan.warnings().forEach(this::warn);
         if (isDryRun) {
             err().println("dry run: nothing was imported");
         } else {
             importer.apply(plan, this::warn);
+            if (!omitted.isEmpty()) {
+                throw new CommandFailedException(
+                        "the import is incomplete: %d subject(s) or version(s) in the warnings were left out, so records that use them cannot be decoded; all others were imported"
+                                .formatted(omitted.size()));
+            }
         }
         if (isJsonOutput()) {
             var json =

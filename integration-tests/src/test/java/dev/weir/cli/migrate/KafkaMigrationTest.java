@@ -26,19 +26,27 @@ import dev.weir.client.TopicChange;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 
+import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.JoinGroupRequestData.JoinGroupRequestProtocol;
+import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.requests.JoinGroupRequest;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -388,19 +396,205 @@ class KafkaMigrationTest {
         }
     }
 
+    /// https://github.com/apache/kafka/pull/23091: MirrorMaker appends the new topic to the old one.
     @Test
-    void closeLeavesNoKafkaThreadOrMBean() throws Exception {
-        sourceClient.admin().createTopic(new NewTopic("closed", 1, 1, Map.of()), false);
-        var beans = ManagementFactory.getPlatformMBeanServer();
+    void stopsAtSourceTopicThatWasCreatedAgain() {
+        var partition = copiedPartition("again", "a=old", "b=old");
 
         try (var migration = migration()) {
+            var plan = migration.plan("again"::equals);
+            recreate(partition, "a=new", "b=new");
+            write(sourceClient, partition, 2, "c=new");
+            sourceClient.admin().deleteRecords(Map.of(partition, StartPosition.at(1)));
+            migration.start(plan);
+
+            assertThatThrownBy(() -> awaitQuiet(migration))
+                    .hasMessageContaining("again was deleted and created again in the source");
+        }
+        try (var reader = targetClient.reader(ReaderConfig.DEFAULT)) {
+            assertThat(reader.offsetFor(partition, StartPosition.EARLIEST)).isZero();
+            assertThat(reader.offsetFor(partition, StartPosition.LATEST)).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void ignoresUnselectedTopicThatWasCreatedAgain() {
+        copiedPartition("selected", "a=1");
+        sourceClient.admin().createTopic(NewTopic.of("unselected", 1));
+        try (var migration = migration()) {
+            migration.start(migration.plan("selected"::equals));
+
+            recreate(new TopicPartition("unselected", 0), "a=1");
+
+            assertThat(migration.copyNewTopics("selected"::equals)).hasValue(List.of());
+        }
+    }
+
+    @Test
+    void doesNotResumeAnotherTopicIfTheLastOffsetHasNoRecord() {
+        var partition = copiedPartition("marked", "a=old");
+        // This is the copy of a transaction marker.
+        try (var writer = targetClient.offsetPreservingWriter()) {
+            writer.send(partition, empty(1, 1));
+            writer.flush();
+        }
+        recreate(partition, "a=new", "b=new");
+
+        try (var migration = migration()) {
+            assertThatThrownBy(() -> migration.plan("marked"::equals))
+                    .hasMessageContaining("the source topic was created again");
+        }
+    }
+
+    /// https://github.com/apache/kafka/pull/22248: MirrorMaker skips such records silently.
+    @Test
+    void reportsRecordsThatTheSourceDeletedBeforeTheyWereCopied() {
+        var partition = copiedPartition("missed", "a=1");
+        write(sourceClient, partition, 1, "b=1", "c=1", "d=1");
+        write(sourceClient, partition, 4, "e=1");
+        sourceClient.admin().deleteRecords(Map.of(partition, StartPosition.at(4)));
+
+        try (var migration = migration()) {
+            migration.start(migration.plan("missed"::equals));
+            await("the copy").until(() -> migration.copiedBytes() > 0);
+
+            assertThat(migration.gaps())
+                    .containsExactly(
+                            "missed-0: the source deleted up to 3 record(s) before they were"
+                                    + " copied");
+        }
+    }
+
+    @Test
+    void findsRecordsAndTopicsThatWereAddedAfterTheCopyStopped() {
+        var partition = copiedPartition("late", "a=1");
+        write(sourceClient, partition, 1, "b=1");
+        try (var migration = migration()) {
+            migration.start(migration.plan("late"::equals));
+            await("the copy").until(() -> migration.copiedBytes() > 0);
+            migration.stop();
+            assertThat(migration.outdatedTopics(name -> name.startsWith("late"))).isEmpty();
+
+            write(sourceClient, partition, 2, "c=1");
+            sourceClient.admin().createTopic(NewTopic.of("later", 1));
+
+            assertThat(migration.outdatedTopics(name -> name.startsWith("late")))
+                    .containsExactly("late", "later");
+        }
+    }
+
+    @Test
+    void addsPartitionsToCompactedCopyThatHasRecords() {
+        var compacted = Map.of("cleanup.policy", "compact");
+        sourceClient.admin().createTopic(new NewTopic("remapped", 2, 1, compacted));
+        targetClient.admin().createTopic(new NewTopic("remapped", 1, 1, compacted));
+        write(sourceClient, new TopicPartition("remapped", 0), 0, "a=1");
+        write(targetClient, new TopicPartition("remapped", 0), 0, "a=1");
+
+        try (var migration = migration()) {
+            migration.start(migration.plan("remapped"::equals));
+        }
+
+        assertThat(targetClient.admin().describeTopic("remapped").getTopic().getPartitionsList())
+                .hasSize(2);
+    }
+
+    /// Streams groups (KIP-1071) are an example of such a group.
+    @Test
+    void copiesOffsetsOfGroupWithAnotherProtocol() {
+        var partition = copiedPartition("custom", "a=1", "b=1");
+        sourceClient.admin().alterGroupOffsets("custom", Map.of(partition, 1L));
+        var join =
+                new JoinGroupRequestData()
+                        .setGroupId("custom")
+                        .setGroupInstanceId("only")
+                        .setProtocolType("custom")
+                        .setSessionTimeoutMs(30_000)
+                        .setRebalanceTimeoutMs(1);
+        join.protocols().add(new JoinGroupRequestProtocol().setName("any"));
+        try (var source =
+                new SourceClusterClient(
+                        sourceConfig(), SourceClusterClient.DEFAULT_RETRY_TIMEOUT)) {
+            var joined = source.sendToAnyBroker(new JoinGroupRequest.Builder(join));
+            assertThat(((JoinGroupResponseData) joined).errorCode()).isZero();
+
+            var result =
+                    new GroupOffsetCopier(targetClient, source)
+                            .run(Map.of(partition, 2L), GroupFilter.ALL);
+
+            assertThat(result.groups()).isOne();
+        }
+    }
+
+    @Test
+    @Tag("long")
+    @SuppressWarnings("removal") // the constructor spares the test a consumer
+    void groupWithOpenTransactionIsMissing() {
+        var partition = copiedPartition("pending", "a=1", "b=1");
+        sourceClient.admin().alterGroupOffsets("pending", Map.of(partition, 1L));
+        var config =
+                Map.<String, Object>of(
+                        "bootstrap.servers", address(sourceNode), "transactional.id", "pending");
+        try (var producer =
+                        new KafkaProducer<>(
+                                config, new StringSerializer(), new StringSerializer());
+                var source =
+                        new SourceClusterClient(
+                                sourceConfig(), SourceClusterClient.DEFAULT_RETRY_TIMEOUT)) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            producer.sendOffsetsToTransaction(
+                    Map.of(
+                            new org.apache.kafka.common.TopicPartition("pending", 0),
+                            new OffsetAndMetadata(2)),
+                    new ConsumerGroupMetadata("pending"));
+
+            var result =
+                    new GroupOffsetCopier(targetClient, source)
+                            .run(Map.of(partition, 2L), GroupFilter.ALL);
+
+            producer.abortTransaction();
+            assertThat(result.missing())
+                    .singleElement()
+                    .asString()
+                    .contains("group pending has an open transaction");
+        }
+    }
+
+    /// Creates a topic with one partition and the same records in both clusters.
+    private static TopicPartition copiedPartition(String topic, String... pairs) {
+        var partition = new TopicPartition(topic, 0);
+        for (var client : List.of(sourceClient, targetClient)) {
+            client.admin().createTopic(new NewTopic(topic, 1, 1, Map.of("retention.ms", "-1")));
+            write(client, partition, 0, pairs);
+        }
+        return partition;
+    }
+
+    private static void recreate(TopicPartition partition, String... pairs) {
+        sourceClient.admin().deleteTopic(partition.topic());
+        sourceClient
+                .admin()
+                .createTopic(new NewTopic(partition.topic(), 1, 1, Map.of("retention.ms", "-1")));
+        write(sourceClient, partition, 0, pairs);
+    }
+
+    @Test
+    void closeLeavesNoKafkaThreadOrMBean(@TempDir Path directory) throws Exception {
+        sourceClient.admin().createTopic(new NewTopic("closed", 1, 1, Map.of()), false);
+        var beans = ManagementFactory.getPlatformMBeanServer();
+        // Other test classes run migrations with the default id at the same time.
+        var file = Files.writeString(directory.resolve("client"), "client.id=closed-migration");
+        var config = SourceClientConfig.read(List.of(HostPort.parse(address(sourceNode))), file);
+
+        try (var migration = new KafkaMigration(config, targetClient)) {
             assertThat(migration.plan("closed"::equals)).hasSize(1);
         }
 
         assertThat(beans.queryNames(new ObjectName("kafka.*:*"), null))
-                .noneMatch(name -> name.toString().contains("weir-migrate"));
+                .noneMatch(name -> name.toString().contains("closed-migration"));
         assertThat(Thread.getAllStackTraces().keySet())
-                .noneMatch(thread -> thread.getName().contains("weir-migrate"));
+                .noneMatch(thread -> thread.getName().contains("closed-migration"));
     }
 
     @Test

@@ -389,7 +389,7 @@ class SchemaCommandsTest {
         var url = "http://" + source.address();
         register(source, "evolving", "'int'");
         try (var target = TestCluster.singleNode(directory)) {
-            var withoutSchemas = run(target, migrate + " --dry-run");
+            var withoutSchemas = run(target, migrate + " --dry-run --skip-schemas");
             assertThat(withoutSchemas.succeeded()).doesNotContain("validation");
             assertThat(withoutSchemas.err()).contains("only with --schema-registry");
 

@@ -59,8 +59,15 @@ public final class SourceRegistry {
     /// @param warnings receives the subjects and settings that Weir does not support
     /// @throws CommandFailedException if the registry cannot be read
     public RegistryExport export(Consumer<String> warnings) {
+        return export(warnings, warnings);
+    }
+
+    /// Like [#export(Consumer)], but reports separately the schemas that the export lacks.
+    ///
+    /// @param omitted receives a line for each subject or version that is left out
+    public RegistryExport export(Consumer<String> warnings, Consumer<String> omitted) {
         try {
-            return read(warnings);
+            return read(warnings, omitted);
         } catch (JsonParseException
                 | IllegalStateException
                 | IllegalArgumentException
@@ -73,7 +80,7 @@ public final class SourceRegistry {
         }
     }
 
-    private RegistryExport read(Consumer<String> warnings) {
+    private RegistryExport read(Consumer<String> warnings, Consumer<String> omitted) {
         var listed = new LinkedHashSet<String>();
         http.get("/subjects?deleted=true")
                 .json()
@@ -90,7 +97,7 @@ public final class SourceRegistry {
         var global = config("", warnings).clearAlias();
         for (var subject : subjects) {
             if (subject.startsWith(":.")) {
-                warnings.accept(
+                omitted.accept(
                         SchemaImporter.scope(subject)
                                 + " is not copied, because Weir does not support contexts");
                 continue;
@@ -101,7 +108,7 @@ public final class SourceRegistry {
                 own.clearCompatibility();
             }
             if (!own.hasAlias()) {
-                readSubject(subject, versions, unreturned, warnings);
+                readSubject(subject, versions, unreturned, omitted);
             } else if (listed.contains(subject)) {
                 readHiddenVersions(subject, versions);
             }
@@ -112,7 +119,7 @@ public final class SourceRegistry {
         }
         searchById(unreturned, versions);
         unreturned.forEach(
-                key -> warnings.accept(key + NOT_RETURNED + "; its records may not be decodable"));
+                key -> omitted.accept(key + NOT_RETURNED + "; its records may not be decodable"));
 
         if (global.getCompatibility() == SchemaCompatibility.SCHEMA_COMPATIBILITY_BACKWARD) {
             global.clearCompatibility();
@@ -191,13 +198,13 @@ public final class SourceRegistry {
             String subject,
             VersionCollector versions,
             Set<VersionKey> unreturned,
-            Consumer<String> warnings) {
+            Consumer<String> omitted) {
         // In this order, a version that is registered meanwhile does not appear deleted.
         var all = numbers(subject, "?deleted=true");
         var live = numbers(subject, "");
         all.addAll(live);
         if (all.isEmpty()) {
-            warnings.accept(SchemaImporter.scope(subject) + NOT_RETURNED);
+            omitted.accept(SchemaImporter.scope(subject) + NOT_RETURNED);
         }
         for (int number : all) {
             var key = new VersionKey(subject, number);
