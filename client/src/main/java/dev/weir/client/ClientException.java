@@ -375,7 +375,7 @@ public abstract sealed class ClientException extends RuntimeException {
     }
 
     /// A consumer has no starting position, because its group has no committed offset for some
-    /// partitions and [ConsumerConfig#autoOffsetReset] is not set. Call [Consumer#seek] for each of
+    /// partitions and [ConsumerConfig#startPosition] is not set. Call [Consumer#seek] for each of
     /// them and poll again. The reason is `NO_START`.
     public static final class NoOffsetForPartition extends ClientException {
 
@@ -397,6 +397,21 @@ public abstract sealed class ClientException extends RuntimeException {
         @Override
         public String reason() {
             return ErrorReasons.NO_START;
+        }
+    }
+
+    /// A producer was closed although some of its records had not been delivered; see
+    /// [Producer#close()]. The cause is the error of one of them, which tells whether it may have
+    /// been stored. The reason is `UNDELIVERED_RECORDS`.
+    public static final class UndeliveredRecords extends ClientException {
+
+        public UndeliveredRecords(String message, @Nullable Throwable cause) {
+            super(message, cause);
+        }
+
+        @Override
+        public String reason() {
+            return ErrorReasons.UNDELIVERED_RECORDS;
         }
     }
 

@@ -122,6 +122,7 @@ public final class ErrorReasons {
     public static final String MEMORY_EXHAUSTED = "MEMORY_EXHAUSTED";
     public static final String NO_START = "NO_START";
     public static final String RECORD_TOO_LARGE = "RECORD_TOO_LARGE";
+    public static final String UNDELIVERED_RECORDS = "UNDELIVERED_RECORDS";
     public static final String UNREACHABLE = "UNREACHABLE";
 
     // An error without a reason is reported under the name of its gRPC status code.

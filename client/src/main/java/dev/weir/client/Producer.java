@@ -50,10 +50,15 @@ public interface Producer extends AutoCloseable {
     /// call from a callback does not flush.
     ///
     /// @param timeout the maximum time to wait for pending records
-    /// @return whether the flush completed
+    /// @return `false` if [#close()] would have thrown, or the timeout expired
     boolean close(Duration timeout);
 
-    /// Closes the producer as [#close(Duration)] does, with a timeout of 30 seconds.
+    /// Stops accepting records, waits up to [ProducerConfig#deliveryTimeout] for the pending ones,
+    /// and closes the producer. Does nothing if it is already closed. A call from a callback does
+    /// not wait.
+    ///
+    /// @throws ClientException.UndeliveredRecords if a pending record fails, or an earlier one has
+    ///   failed and the application has not used its future. The producer is closed nevertheless.
     @Override
     void close();
 

@@ -53,6 +53,7 @@ public final class RetryPolicy {
             case ClientException.CorruptBatch ignored -> false;
             case ClientException.NoOffsetForPartition ignored -> false;
             case ClientException.IncompatibleClasspath ignored -> false;
+            case ClientException.UndeliveredRecords ignored -> false;
             case ClientException.Closed ignored -> false;
         };
     }

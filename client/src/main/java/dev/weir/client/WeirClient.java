@@ -108,8 +108,11 @@ public interface WeirClient extends AutoCloseable {
     /// Returns empty otherwise. For producers, use [Producer#lastFailure].
     Optional<ClientException> lastFailure();
 
-    /// Closes all connections, and any open producers without flushing them. Calls in progress
-    /// fail.
+    /// Closes any open producers as [Producer#close()] does, and then all connections. Calls in
+    /// progress fail.
+    ///
+    /// @throws ClientException.UndeliveredRecords if records of such a producer were not delivered.
+    ///   The client is closed nevertheless.
     @Override
     void close();
 

@@ -309,6 +309,7 @@ class ProducerTest {
                                                     ((ClientException.DeliveryTimeout) e.getCause())
                                                             .isOutcomeUnknown())
                                             .isFalse());
+            assertThat(producer.close(LONG)).isFalse();
         }
     }
 

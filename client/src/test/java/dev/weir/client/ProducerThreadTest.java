@@ -14,11 +14,9 @@ import org.junit.jupiter.api.Timeout;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 
-/// Tests callbacks that block or close the producer on its own thread, and the effect of closing
-/// the client on pending records.
+/// Tests callbacks that block or close the producer on its own thread.
 @Timeout(60)
 class ProducerThreadTest {
 
@@ -77,22 +75,6 @@ class ProducerThreadTest {
                 });
 
         assertThat(isClosed).succeedsWithin(LONG);
-        assertThatThrownBy(() -> producer.send(ProducerRecord.ofUtf8("t", "b")))
-                .isInstanceOf(ClientException.Closed.class);
-    }
-
-    @Test
-    void closingClientFailsPendingRecords() {
-        node.reaction = _ -> Reaction.IGNORE;
-        var producer = client.producer(QUICK);
-        var pending = producer.send(ProducerRecord.ofUtf8("t", "a"));
-
-        client.close();
-
-        assertThat(pending)
-                .failsWithin(LONG)
-                .withThrowableOfType(ExecutionException.class)
-                .withCauseInstanceOf(ClientException.Closed.class);
         assertThatThrownBy(() -> producer.send(ProducerRecord.ofUtf8("t", "b")))
                 .isInstanceOf(ClientException.Closed.class);
     }

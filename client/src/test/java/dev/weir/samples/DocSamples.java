@@ -79,7 +79,7 @@ public final class DocSamples {
         var orders = new TypedTopic<>("orders", Serde.STRING, Serde.STRING);
         try (var producer = client.producer(ProducerConfig.DEFAULT)) {
             producer.send(orders.record("customer-7", "2 lock gates"))
-                    .thenAccept(receipt -> System.out.println("stored at " + receipt.offset()));
+                    .whenComplete((receipt, error) -> System.out.println(error == null ? receipt : error));
         }
     }
 

@@ -137,6 +137,7 @@ class NodeSupervisorTest {
             await("a flush hangs").until(() -> directories.oldestFlushMs() > 1_500);
 
             assertThat(directories.prepareRestart(new RealDisk())).isFalse();
+            var _ = producer.close(Duration.ZERO);
         } finally {
             disk.flushGate.complete(null);
         }
@@ -225,6 +226,7 @@ class NodeSupervisorTest {
                         var _ = producer.send(record(0, "unacknowledged"));
                         producer.send(record(1, "unacknowledged")).handle((_, _) -> true).join();
                     });
+            var _ = producer.close(config.deliveryTimeout());
         }
     }
 

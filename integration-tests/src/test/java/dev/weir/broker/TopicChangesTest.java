@@ -307,7 +307,9 @@ class TopicChangesTest {
     private static void deliver(Producer producer, List<CompletableFuture<?>> sent)
             throws Exception {
         assertThat(producer.flush(TIMEOUT)).isTrue();
-        CompletableFuture.allOf(sent.toArray(CompletableFuture[]::new)).get(20, TimeUnit.SECONDS);
+        for (var each : sent) {
+            each.get(20, TimeUnit.SECONDS);
+        }
     }
 
     /// Reads at least `count` values from the start of partition 0.

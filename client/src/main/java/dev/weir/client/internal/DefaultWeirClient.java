@@ -158,7 +158,14 @@ final class DefaultWeirClient implements WeirClient {
 
     @Override
     public void close() {
-        nodes.close();
+        try {
+            nodes.close();
+        } finally {
+            closeTransport();
+        }
+    }
+
+    private void closeTransport() {
         try {
             transport.close();
         } catch (Exception e) {

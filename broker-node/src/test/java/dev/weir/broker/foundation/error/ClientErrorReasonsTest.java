@@ -24,6 +24,7 @@ class ClientErrorReasonsTest {
                     ErrorReasons.MEMORY_EXHAUSTED,
                     ErrorReasons.NO_START,
                     ErrorReasons.RECORD_TOO_LARGE,
+                    ErrorReasons.UNDELIVERED_RECORDS,
                     ErrorReasons.UNREACHABLE,
                     ErrorReasons.UNAVAILABLE,
                     ErrorReasons.UNIMPLEMENTED);

@@ -414,13 +414,27 @@ public final class NodeConnections implements AutoCloseable {
 
     @Override
     public void close() {
-        closeListeners.forEach(Runnable::run);
+        ClientException failure = null;
+        for (var listener : closeListeners) {
+            try {
+                listener.run();
+            } catch (ClientException e) {
+                if (failure == null) {
+                    failure = e;
+                } else {
+                    failure.addSuppressed(e);
+                }
+            }
+        }
         isClosed = true;
         channels.values().forEach(ManagedChannel::shutdown);
         if (!awaitTermination()) {
             channels.values().forEach(ManagedChannel::shutdownNow);
             // The event loop may stop only after every call has been notified of the shutdown.
             awaitTermination();
+        }
+        if (failure != null) {
+            throw failure;
         }
     }
 

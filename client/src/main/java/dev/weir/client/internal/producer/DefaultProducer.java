@@ -41,6 +41,7 @@ public final class DefaultProducer implements Producer, ProducerStats.Source {
 
     private static final Logger LOG = LoggerFactory.getLogger(DefaultProducer.class);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration EXPIRY_MARGIN = Duration.ofSeconds(1);
     private static final Duration REFRESH_TIMEOUT = Duration.ofSeconds(1);
     private static final int MAX_IN_FLIGHT = 5;
     // Without sequence numbers, a retry preserves order only if a single request is in flight.
@@ -111,12 +112,16 @@ public final class DefaultProducer implements Producer, ProducerStats.Source {
                         connections.executor());
         this.removeReachableListener = transport.watchReachability(sender);
         this.removeCloseListener =
-                connections.client().addCloseListener(() -> close(Duration.ZERO));
+                connections
+                        .client()
+                        // The records of an open transaction are aborted, so they need no flush.
+                        .addCloseListener(
+                                transactionalId.isEmpty() ? this::close : () -> close(Duration.ZERO));
     }
 
     @Override
     public CompletableFuture<Receipt> send(ProducerRecord record) {
-        var future = new ReceiptFuture();
+        var future = new ReceiptFuture(sender.results());
         send(record, future);
         return future;
     }
@@ -137,7 +142,7 @@ public final class DefaultProducer implements Producer, ProducerStats.Source {
         if (isClosed) {
             // The producer was closed during this call, so the sender loop may have exited without
             // seeing the record.
-            sender.awaitTermination(CLOSE_TIMEOUT.toNanos());
+            sender.awaitTermination(config.deliveryTimeout().plus(CLOSE_TIMEOUT).toNanos());
             sender.failRemaining(partition, new ClientException.Closed("the producer is closed"));
         }
     }
@@ -198,7 +203,32 @@ public final class DefaultProducer implements Producer, ProducerStats.Source {
 
     @Override
     public boolean close(Duration timeout) {
+        return shutDown(timeout) && sender.results().undelivered().isEmpty();
+    }
+
+    @Override
+    public void close() {
+        if (isClosed) {
+            // The earlier call reports the result.
+            return;
+        }
+        // The margin lets each record fail with the cause of its own timeout.
+        boolean isFlushed = shutDown(config.deliveryTimeout().plus(EXPIRY_MARGIN));
+        var undelivered = sender.results().undelivered();
+        if (undelivered.isPresent()) {
+            throw undelivered.get();
+        }
+        if (!isFlushed && !sender.isSenderThread()) {
+            throw new ClientException.UndeliveredRecords(
+                    "the producer is closed, but the nodes may not have received all records",
+                    sender.lastFailure());
+        }
+    }
+
+    /// Closes the producer, and returns whether all records completed within the timeout.
+    private boolean shutDown(Duration timeout) {
         isClosed = true;
+        sender.results().onClosing();
         removeReachableListener.run();
         removeCloseListener.run();
         long deadlineNs = System.nanoTime() + timeout.toNanos();
@@ -216,11 +246,6 @@ public final class DefaultProducer implements Producer, ProducerStats.Source {
             connections.close();
         }
         return isFlushed;
-    }
-
-    @Override
-    public void close() {
-        close(CLOSE_TIMEOUT);
     }
 
     @Override
@@ -503,7 +528,9 @@ public final class DefaultProducer implements Producer, ProducerStats.Source {
             var topic = topic(name);
             var cause = GrpcErrorMapper.toException(displaced.cause());
             new RecreatedTopicResender(
-                            batch, () -> flushBarrier.onBatchCompleted(batch.flushEpoch()))
+                            sender.results(),
+                            batch,
+                            () -> flushBarrier.onBatchCompleted(batch.flushEpoch()))
                     .resend(
                             name,
                             !topic.isExplicitlyTargeted(displaced.partition().partition()),
@@ -518,20 +545,6 @@ public final class DefaultProducer implements Producer, ProducerStats.Source {
                 return true;
             }
             return topic.retire() && topics.remove(name, topic);
-        }
-    }
-
-    /// A future that is also the callback, which saves an allocation per record.
-    private static final class ReceiptFuture extends CompletableFuture<Receipt>
-            implements SendCallback {
-
-        @Override
-        public void onCompletion(@Nullable Receipt receipt, @Nullable ClientException failure) {
-            if (receipt != null) {
-                complete(receipt);
-            } else if (failure != null) {
-                completeExceptionally(failure);
-            }
         }
     }
 }

@@ -9,8 +9,6 @@ import dev.weir.client.internal.core.ProducerBatch;
 import dev.weir.record.RecordFormatException;
 
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -22,8 +20,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// new topic may precede them.
 final class RecreatedTopicResender {
 
-    private static final Logger LOG = LoggerFactory.getLogger(RecreatedTopicResender.class);
-
+    private final SendResults results;
     private final ProducerBatch<SendCallback> batch;
     private final AtomicInteger incompleteCount;
     private final Runnable onAllCompleted;
@@ -38,7 +35,9 @@ final class RecreatedTopicResender {
     /// Creates a resender for one batch.
     ///
     /// @param onAllCompleted runs after the callbacks of all records have run; a flush waits for it
-    RecreatedTopicResender(ProducerBatch<SendCallback> batch, Runnable onAllCompleted) {
+    RecreatedTopicResender(
+            SendResults results, ProducerBatch<SendCallback> batch, Runnable onAllCompleted) {
+        this.results = results;
         this.batch = batch;
         this.incompleteCount = new AtomicInteger(batch.recordCount());
         this.onAllCompleted = onAllCompleted;
@@ -81,11 +80,10 @@ final class RecreatedTopicResender {
             ClientException cause,
             RecordAppender appender) {
         ClientException rejection = cause;
+        SendResults.Forwarder forwarder =
+                (receipt, failure) -> complete(callback, receipt, failure);
         try {
-            if (appender.tryAppend(
-                    record,
-                    timestampMs,
-                    (receipt, failure) -> complete(callback, receipt, failure))) {
+            if (appender.tryAppend(record, timestampMs, forwarder)) {
                 return;
             }
         } catch (ClientException e) {
@@ -96,11 +94,7 @@ final class RecreatedTopicResender {
 
     private void complete(
             SendCallback callback, @Nullable Receipt receipt, @Nullable ClientException failure) {
-        try {
-            callback.onCompletion(receipt, failure);
-        } catch (RuntimeException e) {
-            LOG.warn("A send callback threw an exception", e);
-        }
+        results.complete(callback, receipt, failure);
         if (incompleteCount.decrementAndGet() == 0) {
             onAllCompleted.run();
         }

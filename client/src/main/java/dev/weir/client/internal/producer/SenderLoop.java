@@ -2,7 +2,6 @@
 package dev.weir.client.internal.producer;
 
 import dev.weir.client.ClientException;
-import dev.weir.client.Receipt;
 import dev.weir.client.SendCallback;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.internal.connection.GrpcErrorMapper;
@@ -59,6 +58,7 @@ public final class SenderLoop {
     private final FlushBarrier flushBarrier;
     private final boolean expectsResponse;
     private final ProducerStats stats = new ProducerStats();
+    private final SendResults results = new SendResults();
     private final Queue<Event> events = new ConcurrentLinkedQueue<>();
     private final Queue<ProducerTopicState.Partition> activated = new ConcurrentLinkedQueue<>();
     private final Set<ProducerTopicState.Partition> active = new LinkedHashSet<>();
@@ -110,6 +110,10 @@ public final class SenderLoop {
         this.flushBarrier = flushBarrier;
         this.expectsResponse = expectsResponse;
         this.executor = executor;
+    }
+
+    SendResults results() {
+        return results;
     }
 
     ProducerStats stats() {
@@ -356,7 +360,7 @@ public final class SenderLoop {
     private void deliver(
             TopicPartition id, ProducerBatch<SendCallback> batch, ProduceAck acknowledgement) {
         for (int i = 0; i < batch.recordCount(); i++) {
-            invokeCallback(batch.callback(i), ReceiptImpl.of(id, acknowledgement, i), null);
+            results.complete(batch.callback(i), ReceiptImpl.of(id, acknowledgement, i), null);
         }
         stats.recordDelivery(batch.recordCount(), batch.sizeBytes(), batch.createdNs());
         if (expectsResponse) {
@@ -370,20 +374,11 @@ public final class SenderLoop {
     private void fail(TopicPartition id, ProducerBatch<SendCallback> batch, BatchFailure failure) {
         var exception = toException(id, failure);
         for (int i = 0; i < batch.recordCount(); i++) {
-            invokeCallback(batch.callback(i), null, exception);
+            results.complete(batch.callback(i), null, exception);
         }
         stats.failedRecords.add(batch.recordCount());
         flushBarrier.onBatchCompleted(batch.flushEpoch());
         bufferPool.discard(batch.buffer());
-    }
-
-    private static void invokeCallback(
-            SendCallback callback, @Nullable Receipt receipt, @Nullable ClientException failure) {
-        try {
-            callback.onCompletion(receipt, failure);
-        } catch (RuntimeException e) {
-            LOG.warn("A producer callback threw an exception", e);
-        }
     }
 
     private static ClientException toException(TopicPartition id, BatchFailure failure) {
