@@ -429,7 +429,7 @@ public interface Admin {
             String group, Map<TopicPartition, Long> offsets, Map<TopicPartition, String> metadata);
 
     /// Deletes a consumer group's committed offsets for these partitions. Its consumers then start
-    /// at their [ConsumerConfig#autoOffsetReset] position.
+    /// at their [ConsumerConfig#startPosition].
     ///
     /// @throws ClientException.Rejected with `GROUP_NOT_EMPTY` if a member owns one of the
     ///   partitions

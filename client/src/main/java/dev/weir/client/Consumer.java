@@ -47,7 +47,8 @@ public interface Consumer extends AutoCloseable {
     /// @throws ClientException.CorruptBatch at a corrupt batch, after the records before it have
     ///   been returned. Nothing after it is committed, and the next poll retries it.
     /// @throws ClientException.Rejected if the group rejects this consumer or a partition cannot be
-    ///   read; the next poll retries
+    ///   read; the next poll retries. If unread records were removed, the reason is
+    ///   `OFFSET_OUT_OF_RANGE` until the application seeks; see [RemovedRecords].
     List<ConsumerRecord> poll(Duration timeout);
 
     /// Returns the next batch in its stored form, with its CRC verified but its records not

@@ -13,9 +13,10 @@ import java.util.List;
 /// @param topics the names of the subscribed topics
 /// @param topicPattern a regular expression in RE2 syntax that subscribes to all existing and
 ///   future topics whose whole name matches, in addition to `topics`; `null` for none
-/// @param autoOffsetReset where to start if the group has no committed offset or the offset is out
-///   of range; must not be an explicit offset. If `null`, the poll fails and the application must
-///   seek.
+/// @param startPosition where to start if the group has no committed offset; must not be an
+///   explicit offset. If `null`, the poll fails and the application must seek.
+/// @param autoOffsetReset where to resume if the offset is out of range; must not be an explicit
+///   offset. If `null`, polls fail when unread records have been removed; see [RemovedRecords].
 /// @param autoCommitInterval how often polls commit the records that earlier polls returned, at
 ///   least 1 ms; `null` disables automatic commits
 /// @param assignor the assignment strategy that this member requests
@@ -33,6 +34,7 @@ public record ConsumerConfig(
         String groupId,
         List<String> topics,
         @Nullable String topicPattern,
+        @Nullable StartPosition startPosition,
         @Nullable StartPosition autoOffsetReset,
         @Nullable Duration autoCommitInterval,
         Assignor assignor,
@@ -59,10 +61,11 @@ public record ConsumerConfig(
                             + groupId
                             + " needs at least one topic or a topic pattern");
         }
-        if (autoOffsetReset instanceof StartPosition.AtOffset) {
+        if (startPosition instanceof StartPosition.AtOffset
+                || autoOffsetReset instanceof StartPosition.AtOffset) {
             throw new IllegalArgumentException(
-                    "autoOffsetReset cannot be an explicit offset, because it applies to all"
-                            + " partitions; use seek instead");
+                    "startPosition or autoOffsetReset cannot be an explicit offset, because it"
+                            + " applies to all partitions; use seek instead");
         }
         if (autoCommitInterval != null && autoCommitInterval.toMillis() < 1) {
             throw new IllegalArgumentException(
@@ -95,6 +98,7 @@ public record ConsumerConfig(
                 groupId,
                 topics,
                 topicPattern,
+                startPosition,
                 autoOffsetReset,
                 autoCommitInterval,
                 assignor,
@@ -115,7 +119,10 @@ public record ConsumerConfig(
 
         // A new group reads the existing records, and misses none in a partition that is written to
         // before the group discovers it.
-        private @Nullable StartPosition autoOffsetReset = StartPosition.EARLIEST;
+        private @Nullable StartPosition defaultStart = StartPosition.EARLIEST;
+
+        private @Nullable StartPosition startPosition;
+        private @Nullable StartPosition autoOffsetReset;
 
         // Limits the redelivery after a crash, at the cost of one small message per interval.
         private @Nullable Duration autoCommitInterval = Duration.ofSeconds(5);
@@ -154,12 +161,23 @@ public record ConsumerConfig(
             return this;
         }
 
-        /// Sets where to start if the group has no committed offset or the offset is out of range.
-        /// The default is [StartPosition#EARLIEST], so that no record is missed; Kafka's default is
-        /// `latest`.
+        /// Sets where to start if the group has no committed offset. The default is the value of
+        /// [#autoOffsetReset], or else [StartPosition#EARLIEST].
+        ///
+        /// @param position any position except an explicit offset
+        public Builder startPosition(StartPosition position) {
+            startPosition = position;
+            return this;
+        }
+
+        /// Sets where to resume if the offset is out of range, and the default of [#startPosition],
+        /// like Kafka's `auto.offset.reset`. **The consumer then skips records** that were removed
+        /// before it read them, and only logs a warning. By default, polls fail with the lost
+        /// range; see [RemovedRecords].
         ///
         /// @param position any position except an explicit offset
         public Builder autoOffsetReset(StartPosition position) {
+            defaultStart = position;
             autoOffsetReset = position;
             return this;
         }
@@ -167,6 +185,8 @@ public record ConsumerConfig(
         /// Makes polls fail, until the application seeks, if the group has no committed offset or
         /// the offset is out of range. This is like Kafka's `auto.offset.reset=none`.
         public Builder noAutoOffsetReset() {
+            defaultStart = null;
+            startPosition = null;
             autoOffsetReset = null;
             return this;
         }
@@ -263,6 +283,7 @@ public record ConsumerConfig(
                     groupId,
                     topics,
                     topicPattern,
+                    startPosition == null ? defaultStart : startPosition,
                     autoOffsetReset,
                     autoCommitInterval,
                     assignor,

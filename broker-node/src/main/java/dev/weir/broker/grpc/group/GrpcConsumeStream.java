@@ -95,6 +95,7 @@ final class GrpcConsumeStream implements StreamObserver<ConsumeRequest>, Consume
                 .clientId(start.getClientId())
                 .isolation(IsolationLevelProtos.fromProto(start.getIsolationLevelValue()))
                 .skipCorrupt(start.getSkipCorrupt())
+                .skipRemoved(start.getSkipRemoved())
                 .maxRecords(start.getMaxRecords())
                 .maxDeliveries(start.getMaxDeliveries())
                 .untilEnd(start.getUntilEnd())

@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /// Decides when a `Consume` stream with the `until_end` option is finished. Such a stream reads the
 /// existing records as a member of a consumer group, and then ends.
@@ -105,36 +106,38 @@ final class ConsumeEndOffsets {
     /// Queries the cluster, and returns whether the group has reached all targets.
     boolean checkReached() {
         if (!targets.isEmpty()) {
-            var committed = committedOffsets();
-            targets.entrySet()
-                    .removeIf(
-                            each -> committed.getOrDefault(each.getKey(), -1L) >= each.getValue());
-            adjustToLogs();
+            committedOffsets().ifPresent(this::dropReachedTargets);
         }
         checkAtNs = clock.monotonicNs() + CHECK_INTERVAL.toNanos();
         return targets.isEmpty();
     }
 
-    private Map<TopicPartition, Long> committedOffsets() {
+    /// Returns empty while a transaction may change the offsets.
+    private Optional<Map<TopicPartition, Long>> committedOffsets() {
         try {
-            return backend.committedOffsets(config.groupId(), targets.keySet());
+            return Optional.of(backend.committedOffsets(config.groupId(), targets.keySet()));
         } catch (ClientException.Rejected e) {
             if (e.reason().equals(ErrorReasons.UNSTABLE_OFFSET_COMMIT)) {
-                return Map.of();
+                return Optional.empty();
             }
             throw e;
         }
     }
 
-    /// Lowers the target of a log that has become shorter, and drops that of a log without records
-    /// below it. Stops at the first target that remains, so that a check costs few requests.
-    private void adjustToLogs() {
+    /// Drops the targets that are committed. Also lowers the target of a log that has become
+    /// shorter, and drops that of a log without records below it. Stops at the first target that
+    /// remains, so that a check costs few requests.
+    private void dropReachedTargets(Map<TopicPartition, Long> committed) {
+        targets.entrySet()
+                .removeIf(each -> committed.getOrDefault(each.getKey(), -1L) >= each.getValue());
         // With another start position, only a commit keeps the next stream from skipping records.
-        boolean startsAtEarliest = StartPosition.EARLIEST.equals(config.autoOffsetReset());
+        boolean startsAtEarliest = StartPosition.EARLIEST.equals(config.startPosition());
         try (var reader = backend.openOffsetReader()) {
             for (var partition : List.copyOf(targets.keySet())) {
                 long target = targets.merge(partition, reader.endOffset(partition), Math::min);
-                if (!startsAtEarliest || reader.startOffset(partition) < target) {
+                // If records after a commit were removed, the member must report or skip them.
+                boolean mayBeEmpty = startsAtEarliest && !committed.containsKey(partition);
+                if (!mayBeEmpty || reader.startOffset(partition) < target) {
                     return;
                 }
                 targets.remove(partition);

@@ -108,8 +108,8 @@ public final class ConsumeOptions {
             }
         }
 
-        /// Sets where to start in a partition for which the group has no valid offset. The default
-        /// is the earliest offset. An explicit offset is invalid.
+        /// Sets where to start in a partition for which the group has no committed offset. The
+        /// default is the earliest offset. An explicit offset is invalid.
         public Builder start(StartPosition position) {
             if (position instanceof StartPosition.AtOffset) {
                 throw new ApiException(
@@ -118,7 +118,16 @@ public final class ConsumeOptions {
                                 "is not supported, because a group reads several partitions;"
                                         + " use earliest, latest or timestamp_ms"));
             }
-            config.autoOffsetReset(position);
+            config.startPosition(position);
+            return this;
+        }
+
+        /// Sets whether the stream continues at the log start offset if unread records have been
+        /// removed. By default, it ends with the lost range.
+        public Builder skipRemoved(boolean isEnabled) {
+            if (isEnabled) {
+                config.autoOffsetReset(StartPosition.EARLIEST);
+            }
             return this;
         }
 

@@ -19,9 +19,11 @@ import dev.weir.broker.service.transaction.session.SessionRequest;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConsumerRebalanceListener;
 import dev.weir.client.FetchedBatch;
+import dev.weir.client.RemovedRecords;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 import dev.weir.common.security.QuotaKey;
+import dev.weir.common.text.DisplayText;
 
 import org.jspecify.annotations.Nullable;
 
@@ -411,6 +413,14 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
             // redelivered.
             awaitAndCommit(member, _ -> true);
             throw corruption;
+        } catch (ClientException.Rejected e) {
+            var removed = RemovedRecords.of(e).orElseThrow(() -> e);
+            // The records that were delivered before the lost range cannot be read again.
+            awaitAndCommit(member, _ -> true);
+            var command =
+                    DisplayText.command(
+                            "weir group reset-offsets", config.groupId(), removed.resetOptions());
+            throw removed.toException(e, "set skip_removed in ConsumeStart, or run: " + command);
         } finally {
             if (liveness.timeout().isPresent()) {
                 member.closeAndLeave(CLOSE_TIMEOUT);
@@ -579,6 +589,12 @@ public final class ConsumeStream implements OpenStreamRegistry.Stream {
             return poll(member, Duration.ZERO);
         } catch (ClientException.CorruptBatch _) {
             // Deliver the buffered records first. The next poll throws the same error again.
+            return Optional.empty();
+        } catch (ClientException.Rejected e) {
+            if (RemovedRecords.of(e).isEmpty()) {
+                throw e;
+            }
+            // Likewise, because the buffer may have the only copy of its records.
             return Optional.empty();
         }
     }

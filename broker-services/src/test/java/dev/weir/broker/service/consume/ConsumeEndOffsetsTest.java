@@ -39,6 +39,19 @@ class ConsumeEndOffsetsTest {
     }
 
     @Test
+    void joinsIfRecordsAfterTheCommittedOffsetAreDeleted() {
+        backend.append(P0, 3);
+        backend.committed.put(P0, 1L);
+        backend.startOffsets.put(P0, 3L);
+
+        fixture.start(options().untilEnd(true));
+        fixture.awaitIdle();
+
+        assertThat(backend.hasJoined).isTrue();
+        assertThat(fixture.ends).isEmpty();
+    }
+
+    @Test
     void endsOnceRecordsThatExistedAtStartAreProcessed() {
         backend.append(P0, 2);
         var stream = fixture.start(options().untilEnd(true));

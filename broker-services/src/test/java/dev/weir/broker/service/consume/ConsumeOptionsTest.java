@@ -54,7 +54,7 @@ class ConsumeOptionsTest {
                                 .topicPattern("u.*")
                                 .assignor(Assignor.RACK)
                                 .rack("east")
-                                .autoOffsetReset(StartPosition.LATEST)
+                                .startPosition(StartPosition.LATEST)
                                 .groupInstanceId("instance")
                                 .clientId("app")
                                 .isolationLevel(dev.weir.client.IsolationLevel.READ_UNCOMMITTED)

@@ -12,6 +12,7 @@ import dev.weir.client.FetchedBatch;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.RecordHandler;
 import dev.weir.client.RecordTransformer;
+import dev.weir.client.RemovedRecords;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.TransactionConfig;
@@ -106,11 +107,7 @@ public final class DefaultConsumer implements Consumer, ConsumerStats.Source {
         this.isAutoCommit = config.autoCommitInterval() != null;
         this.listener = listener;
         this.reader =
-                new DefaultReader(
-                        config.reader(),
-                        new FetchErrorPolicy(true, config.autoOffsetReset()),
-                        connection,
-                        nodes);
+                new DefaultReader(config.reader(), FetchErrorPolicy.of(config), connection, nodes);
         this.progress = reader::position;
         this.membership =
                 new MembershipManager(config, connection.requestTimeout(), nodes, reader::wakeup);
@@ -161,15 +158,26 @@ public final class DefaultConsumer implements Consumer, ConsumerStats.Source {
             while (lanes.resumeDrainedLanes()
                     && !isWakeupRequested.getAndSet(false)
                     && !Thread.currentThread().isInterrupted()) {
-                tryNextBatch(System.nanoTime() + IDLE_NS)
-                        .map(this::takeBatch)
-                        .ifPresent(lanes::add);
+                dispatchNextBatch(lanes);
             }
         } finally {
             progress = reader::position;
             maybeAutoCommit();
         }
         lanes.rethrowFailure();
+    }
+
+    private void dispatchNextBatch(RecordHandlerDispatcher lanes) {
+        try {
+            tryNextBatch(System.nanoTime() + IDLE_NS).map(this::takeBatch).ifPresent(lanes::add);
+        } catch (ClientException.Rejected e) {
+            if (RemovedRecords.of(e).isPresent()) {
+                // The queued batches precede the lost range, so they cannot be fetched again.
+                lanes.finishQueued();
+                lanes.rethrowFailure();
+            }
+            throw e;
+        }
     }
 
     @Override
@@ -510,7 +518,7 @@ public final class DefaultConsumer implements Consumer, ConsumerStats.Source {
         var topicPartition = topicPartition(partition);
         assigned.put(topicPartition, partition);
         var defaultStart =
-                isCreatedAfterSubscription ? StartPosition.EARLIEST : config.autoOffsetReset();
+                isCreatedAfterSubscription ? StartPosition.EARLIEST : config.startPosition();
         var topicId = GroupMemberMessages.topicId(partition);
         if (committed.isPresent()) {
             reader.assign(topicPartition, committed.get(), topicId);

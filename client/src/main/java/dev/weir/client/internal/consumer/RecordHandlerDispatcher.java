@@ -188,7 +188,7 @@ public final class RecordHandlerDispatcher implements ProcessingProgress, AutoCl
                 lane.queue.clear();
             }
         }
-        threads.close();
+        finishQueued();
         for (var lane : lanes.values()) {
             reader.resume(lane.partition);
             if (lane.firstUnprocessedOffset().isPresent()) {
@@ -206,6 +206,12 @@ public final class RecordHandlerDispatcher implements ProcessingProgress, AutoCl
         if (failure instanceof Error e) {
             throw e;
         }
+    }
+
+    /// Waits until the handler has processed the queued batches or has failed. No batch may be
+    /// added afterwards.
+    void finishQueued() {
+        threads.close();
     }
 
     private static void drain(Lane lane, long deadlineNs) throws InterruptedException {

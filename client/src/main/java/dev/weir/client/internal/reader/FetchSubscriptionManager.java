@@ -10,6 +10,7 @@ import dev.weir.api.v1.TopicPartitions;
 import dev.weir.client.ClientException;
 import dev.weir.client.ErrorReasons;
 import dev.weir.client.ReaderConfig;
+import dev.weir.client.RemovedRecords;
 import dev.weir.client.RetryPolicy;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
@@ -254,14 +255,10 @@ final class FetchSubscriptionManager {
         if (isUnknown && topicAssignments.shouldAwaitRecreation(topic, System.nanoTime())) {
             return;
         }
-        var resetPosition = errorPolicy.resetPosition();
-        if (resetPosition != null && failure.reason().equals(ErrorReasons.OFFSET_OUT_OF_RANGE)) {
-            LOG.warn(
-                    "Cannot fetch from {}: {}; resetting the position to {}",
-                    assignment.partition,
-                    failure.getMessage(),
-                    resetPosition);
-            assign(assignment.partition, resetPosition);
+        if (errorPolicy.keepsAssignment()
+                && failure instanceof ClientException.Rejected rejected
+                && rejected.reason().equals(ErrorReasons.OFFSET_OUT_OF_RANGE)) {
+            onOutOfRange(assignment, rejected);
         } else if (GrpcErrorMapper.isAuthenticationFailure(failure)) {
             // The partition stays assigned, so that polling resumes once the credentials are
             // corrected.
@@ -278,6 +275,31 @@ final class FetchSubscriptionManager {
             // An unknown topic is not reported, because the group will soon update the assignment.
             throw failure;
         }
+    }
+
+    /// Resets the position of a group's partition as the policy allows, or else throws.
+    private void onOutOfRange(PartitionFetchState assignment, ClientException.Rejected failure) {
+        var position = assignment.cursor.position();
+        if (position.isEmpty()) {
+            // The log changed while the node resolved the start position. The retry resolves it again.
+            return;
+        }
+        var removed = RemovedRecords.at(assignment.partition, position.getAsLong(), failure);
+        var reset =
+                removed.isPresent() ? errorPolicy.afterRemoval() : errorPolicy.afterTruncation();
+        if (reset == null && removed.isEmpty()) {
+            throw failure;
+        }
+        if (reset == null) {
+            var command = "weir group reset-offsets GROUP " + removed.get().resetOptions();
+            throw removed.get()
+                    .toException(failure, "seek to it, set autoOffsetReset, or run: " + command);
+        }
+        LOG.warn(
+                "{}; resetting the position to {}",
+                removed.map(RemovedRecords::toString).orElse(failure.getMessage()),
+                reset);
+        assign(assignment.partition, reset);
     }
 
     /// Handles the end of a node's fetch stream by scheduling retries for its partitions.
