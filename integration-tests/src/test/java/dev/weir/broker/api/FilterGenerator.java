@@ -4,6 +4,7 @@ package dev.weir.broker.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.broker.service.fetch.filter.FilterSpec;
+import dev.weir.broker.service.fetch.filter.GroupDecision;
 import dev.weir.broker.service.fetch.filter.RecordMatcher;
 import dev.weir.broker.service.fetch.filter.RecordMatcher.Result;
 import dev.weir.client.ProducerRecord;
@@ -15,9 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -75,18 +74,52 @@ public final class FilterGenerator {
         }
     }
 
+    /// What one evaluation has encountered.
+    public static final class Run {
+        private final boolean isForGroup;
+        private boolean readsValue;
+        private boolean hasWrongType;
+
+        private Run(boolean isForGroup) {
+            this.isForGroup = isForGroup;
+        }
+    }
+
     /// A generated expression.
     ///
-    /// @param condition returns `INAPPLICABLE` if the expression has no result. It runs its second
-    ///   argument whenever the expression reads the value.
-    public record Filter(String text, BiFunction<Sample, Runnable, Result> condition) {
+    /// @param condition returns `INAPPLICABLE` if the expression has no result
+    public record Filter(String text, BiFunction<Sample, Run, Result> condition) {
 
         /// Returns the result that the filter must have for `sample`.
         public Result expected(Sample sample) {
-            var readsValue = new AtomicBoolean();
-            var result = condition.apply(sample, () -> readsValue.set(true));
-            boolean isUndecodable = readsValue.get() && sample.value == null;
+            return expected(sample, new Run(false));
+        }
+
+        private Result expected(Sample sample, Run run) {
+            var result = condition.apply(sample, run);
+            boolean isUndecodable = run.readsValue && sample.value == null;
             return result == Result.INAPPLICABLE && isUndecodable ? Result.UNDECODABLE : result;
+        }
+
+        /// Returns what a group with this filter must do with `sample`.
+        public GroupDecision expectedInGroup(Sample sample) {
+            var run = new Run(true);
+            return switch (expected(sample, run)) {
+                case MATCH -> GroupDecision.DELIVER;
+                case UNDECODABLE -> GroupDecision.UNDECODABLE;
+                case INAPPLICABLE ->
+                        run.hasWrongType ? GroupDecision.WRONG_TYPE : GroupDecision.SKIP;
+                default -> GroupDecision.SKIP;
+            };
+        }
+
+        /// Returns the indexes of the samples for which a group makes one of `decisions`.
+        public List<Long> offsetsInGroup(List<Sample> samples, GroupDecision... decisions) {
+            return IntStream.range(0, samples.size())
+                    .filter(i -> List.of(decisions).contains(expectedInGroup(samples.get(i))))
+                    .asLongStream()
+                    .boxed()
+                    .toList();
         }
 
         public RecordMatcher compile() {
@@ -197,7 +230,7 @@ public final class FilterGenerator {
             case 2 ->
                     onField(
                             ".contains(" + literal(text) + ")",
-                            field ->
+                            (field, _) ->
                                     field instanceof String found
                                             ? result(found.contains(text))
                                             : Result.INAPPLICABLE);
@@ -213,10 +246,10 @@ public final class FilterGenerator {
         var operator = pick(operand == Special.NULL ? OPERATORS.subList(0, 2) : OPERATORS);
         return onField(
                 " " + operator + " " + literal(operand),
-                field -> compare(field, operator, operand));
+                (field, run) -> compare(field, operator, operand, run.isForGroup));
     }
 
-    private static Result compare(Object left, String operator, Object right) {
+    private static Result compare(Object left, String operator, Object right, boolean isForGroup) {
         Integer order =
                 switch (left) {
                     case BigDecimal a when right instanceof BigDecimal b -> a.compareTo(b);
@@ -225,6 +258,9 @@ public final class FilterGenerator {
                     case Special a when a == right -> 0;
                     default -> null;
                 };
+        if (isForGroup && order == null && left != Special.NULL && right != Special.NULL) {
+            return Result.INAPPLICABLE;
+        }
         if (operator.equals("==") || operator.equals("!=")) {
             return result((order != null && order == 0) == operator.equals("=="));
         }
@@ -234,13 +270,13 @@ public final class FilterGenerator {
     }
 
     /// Applies a condition to a random field of the value.
-    private Filter onField(String condition, Function<Object, Result> expected) {
+    private Filter onField(String condition, BiFunction<Object, Run, Result> expected) {
         var name = pick(FIELDS);
         var suffix = pick(List.of("", "", "", ".a", "['b']", "[1]"));
         return new Filter(
                 "value." + name + suffix + condition,
-                (sample, onRead) -> {
-                    onRead.run();
+                (sample, run) -> {
+                    run.readsValue = true;
                     var parent = member(sample.value, name);
                     Object field =
                             switch (suffix) {
@@ -252,7 +288,12 @@ public final class FilterGenerator {
                                                 : Special.MISSING;
                                 default -> parent;
                             };
-                    return field == Special.MISSING ? Result.INAPPLICABLE : expected.apply(field);
+                    var result =
+                            field == Special.MISSING
+                                    ? Result.INAPPLICABLE
+                                    : expected.apply(field, run);
+                    run.hasWrongType |= result == Result.INAPPLICABLE && !(field instanceof Special);
+                    return result;
                 });
     }
 
@@ -278,9 +319,9 @@ public final class FilterGenerator {
     private static Filter combine(Filter left, String operator, Filter right, Result decisive) {
         return new Filter(
                 "(" + left.text + " " + operator + " " + right.text + ")",
-                (sample, onRead) -> {
-                    var first = left.condition.apply(sample, onRead);
-                    var second = first == decisive ? first : right.condition.apply(sample, onRead);
+                (sample, run) -> {
+                    var first = left.condition.apply(sample, run);
+                    var second = first == decisive ? first : right.condition.apply(sample, run);
                     return second == decisive || second == first ? second : Result.INAPPLICABLE;
                 });
     }

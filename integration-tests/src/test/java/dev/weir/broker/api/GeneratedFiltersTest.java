@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.api;
 
+import static dev.weir.broker.service.fetch.filter.GroupDecision.DELIVER;
+import static dev.weir.broker.service.fetch.filter.GroupDecision.UNDECODABLE;
+import static dev.weir.broker.service.fetch.filter.GroupDecision.WRONG_TYPE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.ConsumeResponse;
@@ -141,7 +144,7 @@ class GeneratedFiltersTest {
     }
 
     @Test
-    void consumeDeliversMatchesAndMarksUndecodableRecords() throws InterruptedException {
+    void consumeDeliversMatchesAndMarksRecordsThatCannotBeEvaluated() throws InterruptedException {
         for (int i = 0; i < FILTERS.size(); i++) {
             client.admin()
                     .alterConfigs(
@@ -176,8 +179,10 @@ class GeneratedFiltersTest {
         assertThat(event).isEqualTo("completed");
         assertThat(delivered)
                 .as(filter.text())
-                .isEqualTo(filter.offsets(SAMPLES, Result.MATCH, Result.UNDECODABLE));
-        assertThat(marked).as(filter.text()).isEqualTo(filter.offsets(SAMPLES, Result.UNDECODABLE));
+                .isEqualTo(filter.offsetsInGroup(SAMPLES, DELIVER, WRONG_TYPE, UNDECODABLE));
+        assertThat(marked)
+                .as(filter.text())
+                .isEqualTo(filter.offsetsInGroup(SAMPLES, WRONG_TYPE, UNDECODABLE));
     }
 
     private static void assertSelection(

@@ -67,6 +67,21 @@ class GroupFilterTest {
         assertThat(committed("marks")).containsExactly(5L);
     }
 
+    @Test
+    void deliversTombstonesAndMarksWrongTypesButSkipsRecordsWithoutTheField()
+            throws InterruptedException {
+        cluster.createTopic("types", 1);
+        append("types", "{\"n\":\"2\"}", "{}", null, ONE, TWO);
+        setFilter("types", "value.n > 1");
+
+        var stream = new TestConsumeStream(cluster.channel(2), start("types").build());
+        var delivery = (ConsumeResponse) stream.next();
+
+        assertThat(offsets(delivery)).containsExactly(0L, 2L, 4L);
+        assertThat(delivery.getUndecodableOffsetsList()).containsExactly(0L);
+        stream.end();
+    }
+
     /// The group is the same each time, so one node is its coordinator and the others forward.
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3})
@@ -194,9 +209,10 @@ class GroupFilterTest {
         var request = AppendRequest.newBuilder();
         request.getTopicBuilder().setName(topic);
         for (var value : values) {
-            request.getRecordsBuilder()
-                    .addRecordsBuilder()
-                    .setValue(ByteString.copyFromUtf8(value));
+            var record = request.getRecordsBuilder().addRecordsBuilder();
+            if (value != null) {
+                record.setValue(ByteString.copyFromUtf8(value));
+            }
         }
         ProduceServiceGrpc.newBlockingStub(cluster.channel(1)).append(request.build());
     }

@@ -12,7 +12,8 @@ import java.util.List;
 ///   deliveries from 1
 /// @param records at least one record, in offset order. They share no memory with their batches, so
 ///   the receiver may keep them
-/// @param undecodableOffsets the offsets of those records that the group's filter could not decode
+/// @param undecodableOffsets the offsets of those records that the group's filter could not decode,
+///   or that have a field of the wrong type
 /// @param tooExpensiveOffsets the offsets of those that exceed the filter's cost limit
 public record ConsumeDelivery(
         long id,

@@ -196,16 +196,16 @@ final class ConsumeFilter implements AutoCloseable {
         }
 
         private boolean accepts(Record record) {
-            var evaluation = matcher.evaluate(record, decoder.decode(record, filterScope));
+            var evaluation = matcher.evaluateForGroup(record, decoder.decode(record, filterScope));
             steps += evaluation.steps();
-            switch (evaluation.result()) {
-                case NO_MATCH, INAPPLICABLE -> {
+            switch (evaluation.decision()) {
+                case SKIP -> {
                     skippedBytes += RecordMatcher.sizeBytes(record);
                     return false;
                 }
-                case UNDECODABLE -> undecodable.add(record.offset());
+                case WRONG_TYPE, UNDECODABLE -> undecodable.add(record.offset());
                 case TOO_EXPENSIVE -> tooExpensive.add(record.offset());
-                case MATCH -> {}
+                case DELIVER -> {}
             }
             return true;
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share;
 
+import dev.weir.broker.service.fetch.filter.GroupDecision;
 import dev.weir.broker.service.fetch.filter.RecordMatcher;
 import dev.weir.broker.service.group.share.core.LogVersion;
 import dev.weir.broker.service.group.share.core.ScanOutcome;
@@ -176,12 +177,9 @@ final class ScanSummarizer {
     }
 
     private boolean isSelected(Record record) {
-        var evaluation = filter.evaluate(record, decoder.decode(record, scope));
+        var evaluation = filter.evaluateForGroup(record, decoder.decode(record, scope));
         steps += evaluation.steps() + decoder.takeSteps();
-        return switch (evaluation.result()) {
-            case NO_MATCH, INAPPLICABLE -> false;
-            case MATCH, UNDECODABLE, TOO_EXPENSIVE -> true;
-        };
+        return evaluation.decision() != GroupDecision.SKIP;
     }
 
     private void addRun(

@@ -42,7 +42,7 @@ class ConsumeFilterTest {
 
     @Test
     void commitsWithoutDeliveryIfNothingMatches() {
-        append(OTHER, "{}", "{\"n\":\"1\"}");
+        append(OTHER, "{}", "{\"n\":null}");
 
         fixture.start(options(), P0);
 

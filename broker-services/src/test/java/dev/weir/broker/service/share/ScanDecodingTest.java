@@ -49,6 +49,15 @@ class ScanDecodingTest {
     }
 
     @Test
+    void selectsTombstonesAndWrongTypesButNotRecordsWithoutTheField() {
+        var absent = "{}".getBytes(UTF_8);
+        var summary = scan(0, batch(null, absent, "{\"n\":\"1\"}".getBytes(UTF_8), absent));
+
+        assertThat(summary.runs()).extracting(ScanOutcome.Run::firstOffset).containsExactly(0L, 2L);
+        assertThat(summary.runs()).extracting(ScanOutcome.Run::count).containsOnly(1);
+    }
+
+    @Test
     void unavailableRegistryEndsTheSummaryBeforeTheRecordAndThenFailsTheScan() {
         schemas.isAvailable = false;
         var batch = batch(PLAIN, number(1, 1));

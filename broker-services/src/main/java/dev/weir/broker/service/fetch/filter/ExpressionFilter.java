@@ -19,6 +19,8 @@ import dev.weir.broker.service.schema.decode.DecodeScope;
 import dev.weir.broker.service.schema.decode.DecodedParts;
 import dev.weir.record.Record;
 
+import org.jspecify.annotations.Nullable;
+
 /// Tests records against a condition in the Common Expression Language (CEL). Thread-safe.
 ///
 /// The CEL library is reached only through this class, so a process that never compiles an
@@ -47,11 +49,16 @@ final class ExpressionFilter {
     private static final long RUNTIME_BYTES = 48 << 10;
 
     private final ExpressionAnalysis analysis;
+    private final OperandChecks operands;
     private final CelRuntime.Program program;
     private final DecodeScope usedParts;
 
     private ExpressionFilter(
-            ExpressionAnalysis analysis, CelRuntime.Program program, DecodeScope usedParts) {
+            ExpressionAnalysis analysis,
+            OperandChecks operands,
+            CelRuntime.Program program,
+            DecodeScope usedParts) {
+        this.operands = operands;
         this.usedParts = usedParts;
         this.analysis = analysis;
         this.program = program;
@@ -81,6 +88,7 @@ final class ExpressionFilter {
                     checked.getReferenceMap().values().stream().map(CelReference::name).toList();
             return new ExpressionFilter(
                     analysis,
+                    new OperandChecks(checked.getExpr()),
                     createRuntime(analysis).createProgram(checked),
                     RecordVariables.partsOf(names));
         } catch (CelValidationException e) {
@@ -130,11 +138,25 @@ final class ExpressionFilter {
     }
 
     Evaluation evaluate(Record record, DecodedParts decoded) {
+        return evaluate(record, decoded, null);
+    }
+
+    GroupDecision.Evaluation evaluateForGroup(Record record, DecodedParts decoded) {
+        boolean isTombstone = record.value() == null;
+        var trace = operands.newTrace(isTombstone);
+        var evaluation = evaluate(record, decoded, trace);
+        return new GroupDecision.Evaluation(
+                GroupDecision.of(evaluation.result(), trace.hasWrongType(), isTombstone),
+                evaluation.steps());
+    }
+
+    private Evaluation evaluate(
+            Record record, DecodedParts decoded, OperandChecks.@Nullable Trace trace) {
         var counter = new StepCounter();
         Result result;
         try {
             var variables = new RecordVariables(record, decoded, counter);
-            result = run(variables, counter);
+            result = run(variables, counter, trace);
             if (result != Result.MATCH && variables.hasUsedRawText()) {
                 // The decoded text might have matched, so a group must not skip the record.
                 result = Result.UNDECODABLE;
@@ -147,13 +169,19 @@ final class ExpressionFilter {
     }
 
     @SuppressWarnings({"Immutable", "ThreadSafe"}) // Only this thread calls the listener.
-    private Result run(RecordVariables variables, StepCounter counter) {
+    private Result run(
+            RecordVariables variables, StepCounter counter, OperandChecks.@Nullable Trace trace) {
         counter.add(analysis.baseSteps());
         try {
             var result =
                     program.trace(
                             variables,
-                            (expr, value) -> counter.add(analysis.stepsAfter(expr, value)));
+                            (expr, value) -> {
+                                counter.add(analysis.stepsAfter(expr, value));
+                                if (trace != null) {
+                                    trace.onValue(expr.id(), value);
+                                }
+                            });
             if (result instanceof Boolean isMatch) {
                 return isMatch ? Result.MATCH : Result.NO_MATCH;
             }

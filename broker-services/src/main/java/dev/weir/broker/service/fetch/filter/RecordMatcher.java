@@ -15,8 +15,8 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 
-/// A compiled [FilterSpec], which tests records. Searches, reads and consumer groups all use this
-/// class, so a filter selects the same records in each of them. Thread-safe.
+/// A compiled [FilterSpec], which tests records. Searches, reads and groups all use this class, so
+/// the same records match in each of them. Thread-safe.
 ///
 /// Both the filter and the records come from clients, so the work is counted and limited. Its unit
 /// is the *step*, which takes at most some tens of nanoseconds. This class limits the steps for one
@@ -44,6 +44,10 @@ public final class RecordMatcher {
     private final DecodeScope usedParts;
 
     private volatile BiFunction<Record, DecodedParts, Evaluation> evaluator;
+
+    /// Null unless the filter is an expression that has not been released.
+    private volatile @Nullable BiFunction<Record, DecodedParts, GroupDecision.Evaluation>
+            groupEvaluator;
 
     /// The outcome of testing one record.
     public enum Result {
@@ -99,8 +103,13 @@ public final class RecordMatcher {
             }
             case EXPRESSION -> {
                 var filter = ExpressionFilter.compile(text);
-                yield new RecordMatcher(
-                        filter::evaluate, filter.usedParts(), parsedBytes + filter.memoryBytes());
+                var matcher =
+                        new RecordMatcher(
+                                filter::evaluate,
+                                filter.usedParts(),
+                                parsedBytes + filter.memoryBytes());
+                matcher.groupEvaluator = filter::evaluateForGroup;
+                yield matcher;
             }
         };
     }
@@ -126,6 +135,7 @@ public final class RecordMatcher {
         var budget = charged.getAndSet(null);
         if (budget != null) {
             evaluator = (_, _) -> new Evaluation(Result.TOO_EXPENSIVE, MAX_STEPS_PER_RECORD);
+            groupEvaluator = null;
             budget.release(memoryBytes);
         }
     }
@@ -141,6 +151,19 @@ public final class RecordMatcher {
     /// @param decoded the JSON of the [#usedParts] that have a schema
     public Evaluation evaluate(Record record, DecodedParts decoded) {
         return evaluator.apply(record, decoded);
+    }
+
+    /// Like [#evaluate(Record, DecodedParts)], but decides what a group with this filter does with
+    /// the record. All kinds of groups and members must use this method.
+    public GroupDecision.Evaluation evaluateForGroup(Record record, DecodedParts decoded) {
+        var forGroup = groupEvaluator;
+        if (forGroup != null) {
+            return forGroup.apply(record, decoded);
+        }
+        var evaluation = evaluate(record, decoded);
+        return new GroupDecision.Evaluation(
+                GroupDecision.of(evaluation.result(), false, record.value() == null),
+                evaluation.steps());
     }
 
     /// Tests a record without schemas.
