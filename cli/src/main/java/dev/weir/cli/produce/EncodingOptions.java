@@ -23,7 +23,9 @@ final class EncodingOptions {
     @Option(
             names = "--key-schema",
             paramLabel = "SUBJECT[:VERSION]",
-            description = "Like --schema, for the keys.")
+            description =
+                    "Like --schema, for the keys. VERSION is required if the subject has several,"
+                            + " because another version moves a key to another partition.")
     private @Nullable String keySchema;
 
     @Option(

@@ -6,6 +6,7 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.schema.model.SchemaDetails;
 import dev.weir.broker.service.schema.model.SchemaKey;
 import dev.weir.broker.service.schema.model.SchemaLoader;
+import dev.weir.broker.service.schema.model.VersionQuery;
 import dev.weir.broker.service.schema.state.SchemaReferences;
 
 import java.util.Collections;
@@ -39,6 +40,13 @@ record BuiltInSchemaLoader(SchemaRegistry.Dependencies node, SchemaRouter router
     public CompletableFuture<Optional<Integer>> findId(String subject, int version) {
         return find((target, caller) -> target.version(caller, subject, version, false))
                 .thenApply(found -> found.map(each -> each.schema().id()));
+    }
+
+    @Override
+    public CompletableFuture<Boolean> hasSeveralVersions(String subject) {
+        var query = new VersionQuery(subject, true, false, false, true, "", 0, false);
+        return find((target, caller) -> target.versions(caller, query))
+                .thenApply(found -> found.filter(page -> page.items().size() > 1).isPresent());
     }
 
     private <T> CompletableFuture<Optional<T>> find(SchemaRouter.Call<T> call) {

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.schema;
 
+import dev.weir.broker.foundation.error.ApiError;
+import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.MessageSanitizer;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.schema.model.RegisteredSchema;
@@ -40,6 +43,9 @@ final class CachingSchemaResolver implements SchemaResolver {
     /// The ids of versions and the targets of aliases share the cache's size divided by this
     /// number.
     private static final int VERSIONS_DIVISOR = 8;
+
+    /// Is cached instead of an id for [SchemaVersion#ONLY] if the subject has several versions.
+    private static final int SEVERAL_VERSIONS = -1;
 
     /// A schema as of one load.
     private final class CachedSchema {
@@ -150,7 +156,7 @@ final class CachingSchemaResolver implements SchemaResolver {
                         idBytes - aliasBytes,
                         node.heap(),
                         clock,
-                        key -> loader.findId(key.subject(), key.version()),
+                        this::fetchId,
                         _ -> ENTRY_BYTES);
     }
 
@@ -163,6 +169,22 @@ final class CachingSchemaResolver implements SchemaResolver {
                                 monitor.onLoadFailed(failure);
                             }
                         });
+    }
+
+    private CompletableFuture<Optional<Integer>> fetchId(SubjectVersion key) {
+        if (key.version() != SchemaVersion.ONLY) {
+            return loader.findId(key.subject(), key.version());
+        }
+        // In this order, a version that is registered meanwhile is never taken for the only one.
+        return loader.findId(key.subject(), SchemaVersion.LATEST)
+                .thenCompose(
+                        latest ->
+                                loader.hasSeveralVersions(key.subject())
+                                        .thenApply(
+                                                hasSeveral ->
+                                                        hasSeveral
+                                                                ? Optional.of(SEVERAL_VERSIONS)
+                                                                : latest));
     }
 
     /// Keeps an unchanged entry, so that a refresh does not evict it from the calls that use it.
@@ -315,8 +337,10 @@ final class CachingSchemaResolver implements SchemaResolver {
     @Override
     public CompletableFuture<ResolvedSchema> loadVersion(
             RequestContext caller, String subject, int version, boolean allowsCached) {
+        int reportedVersion = version == SchemaVersion.ONLY ? SchemaVersion.LATEST : version;
         return SchemaFutures.start(
                         () -> findId(caller, new SubjectVersion(subject, version), allowsCached))
+                .thenApply(id -> requireUnambiguous(subject, id))
                 .thenCompose(
                         id ->
                                 id.isPresent()
@@ -329,7 +353,21 @@ final class CachingSchemaResolver implements SchemaResolver {
                                         .orElseThrow(
                                                 () ->
                                                         SchemaErrors.versionNotFound(
-                                                                subject, version)));
+                                                                subject, reportedVersion)));
+    }
+
+    private static Optional<Integer> requireUnambiguous(String subject, Optional<Integer> id) {
+        if (id.isPresent() && id.get() == SEVERAL_VERSIONS) {
+            throw new ApiException(
+                    ApiError.badField(
+                            "key_schema.version",
+                            "is required, because subject "
+                                    + MessageSanitizer.quote(subject)
+                                    + " has several versions, and another version moves a key to"
+                                    + " another partition; name the version of the existing keys,"
+                                    + " as in --key-schema SUBJECT:VERSION"));
+        }
+        return id;
     }
 
     /// Authorizes a schema that was found through an alias. Access to the alias is not enough.
@@ -373,6 +411,10 @@ final class CachingSchemaResolver implements SchemaResolver {
         var latest = new SubjectVersion(subject, SchemaVersion.LATEST);
         if (!Objects.equals(ids.peek(latest), id)) {
             ids.invalidateKey(latest);
+        }
+        var only = new SubjectVersion(subject, SchemaVersion.ONLY);
+        if (!Objects.equals(ids.peek(only), id)) {
+            ids.invalidateKey(only);
         }
     }
 

@@ -158,7 +158,9 @@ public final class JsonRecordEncoder {
                                 "must be 0 or more, not " + selector.version()));
             }
             var subject = selector.subject().isEmpty() ? topic + "-" + name : selector.subject();
-            int version = selector.isLatest() ? SchemaVersion.LATEST : selector.version();
+            // An encoded key contains its schema id, so a new version would change its partition.
+            int implied = name.equals("key") ? SchemaVersion.ONLY : SchemaVersion.LATEST;
+            int version = selector.isLatest() ? implied : selector.version();
             return resolver.loadVersion(caller, subject, version, allowsCached);
         }
 

@@ -20,7 +20,7 @@ public record RecordSchemas(@Nullable Selector key, @Nullable Selector value) {
     ///
     /// @param id if present, `subject` and `version` are ignored
     /// @param subject empty for the topic's name followed by `-key` or `-value`
-    /// @param version 0 for the latest
+    /// @param version 0 for the latest, which for keys must also be the only one
     /// @param messageName the full name of a Protobuf message, or empty for the first
     public record Selector(OptionalInt id, String subject, int version, String messageName) {
 

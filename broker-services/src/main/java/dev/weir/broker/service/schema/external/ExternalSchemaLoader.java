@@ -67,6 +67,12 @@ public final class ExternalSchemaLoader implements SchemaLoader {
     }
 
     @Override
+    public CompletableFuture<Boolean> hasSeveralVersions(String subject) {
+        return start(
+                http -> elements(http.get("subjects/" + encode(subject) + "/versions")).size() > 1);
+    }
+
+    @Override
     public CompletableFuture<Optional<String>> findAliasTarget(String subject) {
         // The subject can contain any title of a JSON schema. An HTTP error would be retried
         // forever.

@@ -30,6 +30,9 @@ public interface SchemaLoader {
     /// Returns the schema id of a version, which may be [SchemaVersion#LATEST].
     CompletableFuture<Optional<Integer>> findId(String subject, int version);
 
+    /// Returns whether a subject has more than one version that is not deleted.
+    CompletableFuture<Boolean> hasSeveralVersions(String subject);
+
     /// Returns the subject of which `subject` is an alias. Only a loader that cannot provide
     /// [Loaded#aliases] implements this.
     default CompletableFuture<Optional<String>> findAliasTarget(String subject) {

@@ -52,7 +52,8 @@ public interface SchemaResolver {
 
     /// Returns the schema of a version. Also fails with `ACL_DENIED` or `SCHEMA_NOT_FOUND`.
     ///
-    /// @param version a version or [SchemaVersion#LATEST]
+    /// @param version a version, [SchemaVersion#LATEST], or [SchemaVersion#ONLY], which fails with
+    ///   `INVALID_REQUEST` if the subject has several
     /// @param allowsCached whether the result may be a few seconds old, or older while the registry
     ///   is unavailable; it is then usually complete on return
     CompletableFuture<ResolvedSchema> loadVersion(

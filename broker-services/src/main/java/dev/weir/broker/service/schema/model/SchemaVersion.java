@@ -10,6 +10,9 @@ public record SchemaVersion(
     /// Selects the latest version in a request.
     public static final int LATEST = -1;
 
+    /// Selects the only version of a subject, in [SchemaResolver#loadVersion].
+    public static final int ONLY = -2;
+
     /// Selects all versions, in the requests that allow it.
     public static final int ALL = 0;
 }
