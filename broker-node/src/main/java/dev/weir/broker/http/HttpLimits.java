@@ -12,7 +12,6 @@ final class HttpLimits {
     static final long WRITE_TIMEOUT_S = 60;
     static final int MAX_HEADER_BYTES = 32 << 10;
     static final int MAX_HEADERS = 200;
-    static final int MAX_DISCARDED_BYTES = 16 << 20;
 
     /// The heap of a parsed header, apart from its text.
     static final int HEADER_OVERHEAD_BYTES = 128;

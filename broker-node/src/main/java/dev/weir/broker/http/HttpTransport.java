@@ -11,7 +11,6 @@ import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
@@ -62,13 +61,12 @@ public interface HttpTransport {
     CompletableFuture<Void> readBody(Consumer<Body> sink);
 
     /// Skips the rest of a body after an early response, because a client that cannot finish
-    /// sending may lose that response.
+    /// sending may lose that response. Nothing is kept, so only the time is limited.
     default CompletableFuture<Void> discardBody() {
-        var discardedBytes = new AtomicLong();
+        long deadlineNs = System.nanoTime() + HttpLimits.READ_TIMEOUT_NS;
         return readBody(
-                body -> {
-                    if (discardedBytes.addAndGet(body.sizeBytes())
-                            > HttpLimits.MAX_DISCARDED_BYTES) {
+                _ -> {
+                    if (System.nanoTime() - deadlineNs > 0) {
                         close();
                     }
                 });

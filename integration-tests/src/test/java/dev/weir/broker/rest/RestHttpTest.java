@@ -108,6 +108,18 @@ class RestHttpTest {
     }
 
     @Test
+    void clientThatReadsOnlyAfterAHugeUploadReceivesTheStatus() throws IOException {
+        int megabytes = 44;
+        client.write(client.head("POST /subjects/http", "Content-Length: " + (megabytes << 20)));
+        var megabyte = " ".repeat(1 << 20);
+        for (int i = 0; i < megabytes; i++) {
+            client.write(megabyte);
+        }
+
+        client.read().assertError(413);
+    }
+
+    @Test
     @Tag("long")
     void incompleteBodiesOfOneAddressDoNotBlockAnother(@TempDir Path directory) throws IOException {
         var body = " ".repeat(500_000);
