@@ -21,9 +21,18 @@ public final class MessageSanitizer {
         return '"' + escape(value, MAX_VALUE_CHARS) + '"';
     }
 
-    /// Returns a message truncated to [#MAX_MESSAGE_CHARS] and escaped.
+    /// Returns a message shortened to [#MAX_MESSAGE_CHARS] and escaped. It loses its middle, because
+    /// its start names the operation, and its end the cause or the remedy.
     public static String message(String text) {
-        return escape(text, MAX_MESSAGE_CHARS);
+        if (text.length() <= MAX_MESSAGE_CHARS) {
+            return TextEscaper.controls(text);
+        }
+        int keptChars = (MAX_MESSAGE_CHARS - "...".length()) / 2;
+        int tail = text.length() - keptChars;
+        if (Character.isLowSurrogate(text.charAt(tail))) {
+            tail++;
+        }
+        return escape(text, keptChars) + TextEscaper.controls(text.substring(tail));
     }
 
     private static String escape(String text, int maxChars) {

@@ -21,6 +21,16 @@ class MessageSanitizerTest {
     }
 
     @Test
+    void longMessageKeepsItsStartAndItsCause() {
+        var message = MessageSanitizer.message("L" + ".next".repeat(200) + ": nested too deeply");
+
+        assertThat(message)
+                .startsWith("L.next")
+                .endsWith(".next: nested too deeply")
+                .hasSizeLessThanOrEqualTo(MessageSanitizer.MAX_MESSAGE_CHARS);
+    }
+
+    @Test
     void truncatesWithoutSplittingSurrogatePair() {
         assertThat(MessageSanitizer.quote("x".repeat(300)))
                 .hasSize(MessageSanitizer.MAX_VALUE_CHARS + 5);
