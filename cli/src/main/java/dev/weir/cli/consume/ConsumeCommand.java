@@ -10,6 +10,7 @@ import dev.weir.cli.command.CommandFailedException;
 import dev.weir.cli.output.ProgressLine;
 import dev.weir.cli.output.RecordJsonFormatter;
 import dev.weir.cli.output.WaitReasonPrinter;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConfigResource;
 import dev.weir.client.ErrorReasons;
@@ -66,7 +67,8 @@ import java.util.concurrent.TimeUnit;
             "",
             "Fields of --format: %%k key, %%v value, %%o offset, %%p partition, %%t timestamp (ms),"
                     + " %%h headers;",
-            "escapes: \\n \\t \\r \\0 \\\\ \\xHH, and %%%% for a percent sign."
+            "escapes: \\n \\t \\r \\0 \\\\ \\xHH, and %%%% for a percent sign.",
+            "On a terminal, the control characters of a record are shown as escapes."
         })
 public final class ConsumeCommand extends ClientCommand {
 
@@ -219,11 +221,14 @@ public final class ConsumeCommand extends ClientCommand {
         if (!filter.equals(storedFilter(client, group))) {
             var expression = filter.hasExpression() ? filter.getExpression() : "EXPRESSION";
             throw new CommandFailedException(
-                    "group %s does not have this filter, and all its members must use the same expression: omit the option, or run: weir group config %s --config %s"
+                    "group %s does not have this filter, and all its members must use the same expression: omit the option, or run: %s"
                             .formatted(
                                     group,
-                                    DisplayText.shellQuote(group),
-                                    DisplayText.shellQuote("filter=" + expression)));
+                                    DisplayText.command(
+                                            "weir group config",
+                                            group,
+                                            DisplayText.option(
+                                                    "--config", "filter=" + expression))));
         }
     }
 
@@ -242,7 +247,9 @@ public final class ConsumeCommand extends ClientCommand {
         boolean isUnfiltered = filter.getModeCase() == RecordFilter.ModeCase.MODE_NOT_SET;
         var outputFilter =
                 new OutputFilter(
-                        isUnfiltered ? FilterCompiler.Compiled.MATCH_ALL : filters.compile(filter),
+                        isUnfiltered
+                                ? FilterCompiler.Compiled.MATCH_ALL
+                                : filters.compile(filter, group != null),
                         client,
                         group == null ? null : topic,
                         err());
@@ -338,12 +345,14 @@ public final class ConsumeCommand extends ClientCommand {
                 group == null
                         ? remedy
                         : remedy
-                                + ", and so does 'weir group reset-offsets %s --topic %s:%d --to-offset %d'"
-                                        .formatted(
-                                                group,
-                                                partition.topic(),
-                                                partition.partition(),
-                                                next),
+                                + ", and so does: "
+                                + DisplayText.command(
+                                        "weir group reset-offsets",
+                                        group,
+                                        DisplayText.option("--topic", partition.topic())
+                                                + ":"
+                                                + partition.partition(),
+                                        "--to-offset " + next),
                 corrupt);
     }
 
@@ -431,15 +440,22 @@ public final class ConsumeCommand extends ClientCommand {
         }
         if (offset < 0) {
             throw new CommandFailedException(
-                    "--offset %d is relative to the end, which is not supported with --group: run 'weir group reset-offsets %s --topic %s --to-latest', and then again with --shift-by %d"
-                            .formatted(offset, group, topic, offset));
+                    "--offset %d is relative to the end, which is not supported with --group; run this command, and then run it with --shift-by %d instead of --to-latest: %s"
+                            .formatted(
+                                    offset,
+                                    offset,
+                                    DisplayText.command(
+                                            "weir group reset-offsets",
+                                            group,
+                                            DisplayText.option("--topic", topic),
+                                            "--to-latest")));
         }
         return Map.of();
     }
 
     /// Returns the high watermarks of the partitions that have records after the start position.
     /// Only the coordinator knows where a group starts, so for a group this includes every
-    /// non-empty partition.
+    /// non-empty partition, and those whose records were all removed before the group read them.
     private Map<TopicPartition, Long> pendingEndOffsets(
             WeirClient client,
             List<TopicPartition> partitions,
@@ -447,6 +463,7 @@ public final class ConsumeCommand extends ClientCommand {
             Map<TopicPartition, Long> startOffsets) {
         var from = group() == null ? position : StartPosition.EARLIEST;
         var endOffsets = new HashMap<TopicPartition, Long>();
+        var emptied = new HashMap<TopicPartition, Long>();
         try (var reader = client.reader(readerConfig())) {
             for (var each : partitions) {
                 var startOffset = startOffsets.get(each);
@@ -454,8 +471,21 @@ public final class ConsumeCommand extends ClientCommand {
                 var end = reader.endOffset(each);
                 if (first < end) {
                     endOffsets.put(each, end);
+                } else if (end > 0) {
+                    emptied.put(each, end);
                 }
             }
+        }
+        var group = group();
+        if (group != null && !emptied.isEmpty()) {
+            var committed =
+                    AdminResults.offsets(client.admin().listGroupOffsets(group, emptied.keySet()));
+            emptied.forEach(
+                    (partition, end) -> {
+                        if (committed.getOrDefault(partition, end) < end) {
+                            endOffsets.put(partition, end);
+                        }
+                    });
         }
         return endOffsets;
     }

@@ -16,7 +16,7 @@ public interface FilterCompiler {
     enum Result {
         MATCH,
         NO_MATCH,
-        /// A field is missing or has another type.
+        /// A field has another type or, unless the filter is a group's, is missing.
         INAPPLICABLE,
         UNDECODABLE,
         TOO_EXPENSIVE
@@ -32,6 +32,8 @@ public interface FilterCompiler {
 
     /// Compiles a filter.
     ///
+    /// @param isForGroup whether `MATCH` and `NO_MATCH` mean that a group delivers or skips the
+    ///   record, and the other results that it delivers and marks it
     /// @throws CommandFailedException if the filter is invalid
-    Compiled compile(RecordFilter filter);
+    Compiled compile(RecordFilter filter, boolean isForGroup);
 }

@@ -13,9 +13,11 @@ import dev.weir.client.ConsumerRebalanceListener;
 import dev.weir.client.ConsumerRecord;
 import dev.weir.client.ErrorReasons;
 import dev.weir.client.ReaderConfig;
+import dev.weir.client.RemovedRecords;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
+import dev.weir.common.text.DisplayText;
 
 import java.io.Flushable;
 import java.io.IOException;
@@ -137,9 +139,20 @@ final class GroupRecordSource implements ConsumeRecordSource {
     /// Builds the error for an out-of-range offset. The user must decide how to continue, because
     /// an automatic reset would repeat or skip records.
     private CommandFailedException outOfRange(ClientException.Rejected e) {
+        var removed = RemovedRecords.of(e);
+        if (removed.isPresent()) {
+            var command =
+                    DisplayText.command(
+                            "weir group reset-offsets", group, removed.get().resetOptions());
+            return new CommandFailedException(
+                    removed.get().toException(e, "run: " + command).getMessage(), e);
+        }
+        var options = "--topic=" + partitions.getFirst().topic() + ":PARTITION --to-earliest";
         return new CommandFailedException(
-                "%s: the group's offset is out of range: run 'weir group reset-offsets %s --topic %s --to-earliest' to resume from the earliest offset"
-                        .formatted(e.getMessage(), group, partitions.getFirst().topic()),
+                "%s: the group's offset is beyond the end of the partition; to read that partition again, run: %s"
+                        .formatted(
+                                e.getMessage(),
+                                DisplayText.command("weir group reset-offsets", group, options)),
                 e);
     }
 
@@ -201,8 +214,11 @@ final class GroupRecordSource implements ConsumeRecordSource {
                 : Optional.of(
                         new WaitReasonPrinter.Cause(
                                 "NO_PARTITIONS",
-                                "group %s has not assigned a partition to this member yet: 'weir group describe %s' shows the assignments"
-                                        .formatted(group, group)));
+                                "group %s has not assigned a partition to this member yet; to see the assignments, run: %s"
+                                        .formatted(
+                                                group,
+                                                DisplayText.command(
+                                                        "weir group describe", group))));
     }
 
     @Override

@@ -55,7 +55,7 @@ final class OutputFilter {
             case NO_MATCH -> false;
             case INAPPLICABLE -> {
                 inapplicable++;
-                yield false;
+                yield acceptsUnevaluated(record, "has a field of another type");
             }
             case UNDECODABLE -> {
                 undecodable++;
@@ -82,9 +82,12 @@ final class OutputFilter {
     void printCounts() {
         if (inapplicable + undecodable + tooExpensive > 0) {
             err.printf(
-                    "records that the filter could not evaluate: %d had a missing field or another"
-                            + " type, %d could not be decoded, %d exceeded the cost limit%n",
-                    inapplicable, undecodable, tooExpensive);
+                    "records that the filter could not evaluate: %d had %s, %d could not be"
+                            + " decoded, %d exceeded the cost limit%n",
+                    inapplicable,
+                    isGroupMember ? "a field of another type" : "a missing field or another type",
+                    undecodable,
+                    tooExpensive);
             err.flush();
         }
     }

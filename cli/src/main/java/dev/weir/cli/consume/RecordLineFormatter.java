@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.cli.argument.EscapeSequences;
 import dev.weir.cli.command.CommandFailedException;
+import dev.weir.cli.output.ProgressLine;
+import dev.weir.common.text.TextEscaper;
 import dev.weir.record.Record;
 
 import org.jspecify.annotations.Nullable;
@@ -15,9 +17,13 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /// Writes records according to the `--format` string of `weir consume`, which consists of literal
 /// text and `%` fields. Keys and values are written byte for byte; a null one produces no output.
+/// On a terminal, their control characters other than newlines and tabs are escaped, so that a
+/// record cannot send commands to it.
 ///
 /// | Field | Output |
 /// |---|---|
@@ -31,6 +37,8 @@ import java.util.List;
 ///
 /// Escapes are `\n`, `\t`, `\r`, `\0`, `\\` and `\xHH`.
 public final class RecordLineFormatter {
+
+    private static final Pattern LINE_PART = Pattern.compile("[^\\n\\t]+");
 
     /// One element of a parsed format string.
     private sealed interface Part {
@@ -47,15 +55,21 @@ public final class RecordLineFormatter {
     }
 
     private final List<Part> parts;
+    private final boolean isTerminal;
 
-    private RecordLineFormatter(List<Part> parts) {
+    private RecordLineFormatter(List<Part> parts, boolean isTerminal) {
+        this.isTerminal = isTerminal;
         this.parts = List.copyOf(parts);
     }
 
-    /// Parses a format string.
+    /// Parses a format string for records that are written to standard output.
     ///
     /// @throws CommandFailedException if a field or an escape is unknown
     public static RecordLineFormatter parse(String text) {
+        return parse(text, ProgressLine.isTerminal(1));
+    }
+
+    static RecordLineFormatter parse(String text, boolean isTerminal) {
         var parts = new ArrayList<Part>();
         var literal = new ByteArrayOutputStream();
         var i = 0;
@@ -78,7 +92,7 @@ public final class RecordLineFormatter {
             }
         }
         endLiteral(parts, literal);
-        return new RecordLineFormatter(parts);
+        return new RecordLineFormatter(parts, isTerminal);
     }
 
     /// Writes one record.
@@ -91,11 +105,11 @@ public final class RecordLineFormatter {
         }
     }
 
-    private static void writeField(OutputStream out, Part.Field field, int partition, Record record)
+    private void writeField(OutputStream out, Part.Field field, int partition, Record record)
             throws IOException {
         switch (field) {
-            case KEY -> writeBytes(out, record.key());
-            case VALUE -> writeBytes(out, record.value());
+            case KEY -> writeData(out, record.key());
+            case VALUE -> writeData(out, record.value());
             case OFFSET -> writeNumber(out, record.offset());
             case PARTITION -> writeNumber(out, partition);
             case TIMESTAMP -> writeNumber(out, record.timestampMs());
@@ -103,17 +117,31 @@ public final class RecordLineFormatter {
         }
     }
 
-    private static void writeHeaders(OutputStream out, Record record) throws IOException {
+    private void writeHeaders(OutputStream out, Record record) throws IOException {
         var isFirst = true;
         for (var header : record.headers()) {
             if (!isFirst) {
                 out.write(',');
             }
-            out.write(header.key().getBytes(UTF_8));
+            writeData(out, ByteBuffer.wrap(header.key().getBytes(UTF_8)));
             out.write('=');
-            writeBytes(out, header.value());
+            writeData(out, header.value());
             isFirst = false;
         }
+    }
+
+    /// Writes bytes of a record. On a terminal, invalid UTF-8 becomes replacement characters.
+    private void writeData(OutputStream out, @Nullable ByteBuffer bytes) throws IOException {
+        if (!isTerminal || bytes == null) {
+            writeBytes(out, bytes);
+            return;
+        }
+        var escaped =
+                LINE_PART
+                        .matcher(UTF_8.decode(bytes.duplicate()))
+                        .replaceAll(
+                                part -> Matcher.quoteReplacement(TextEscaper.controls(part.group())));
+        out.write(escaped.getBytes(UTF_8));
     }
 
     private static void writeNumber(OutputStream out, long number) throws IOException {

@@ -470,11 +470,20 @@ public final class ProduceCommand extends ClientCommand {
         var failed = tracker.failure();
         if (failed != null) {
             throw new CommandFailedException(
-                    "%s: %s; %d record(s) are known to be stored, and the failed record and later ones may also have been stored"
+                    "%s: %s; this record %s; of the %d record(s) sent, %d are stored%s"
                             .formatted(
                                     input.location(failed.number()),
-                                    CliErrorHandler.describe(failed.cause()),
-                                    tracker.acknowledged()),
+                                    // The index is that in a batch, which the user does not know.
+                                    CliErrorHandler.describe(failed.cause())
+                                            .replaceFirst("^record \\d+ is invalid: ", ""),
+                                    ProduceDeliveryTracker.mayBeStored(failed.cause())
+                                            ? "may have been stored"
+                                            : "was not stored",
+                                    tracker.sent(),
+                                    tracker.acknowledged(),
+                                    tracker.uncertain() == 0
+                                            ? ""
+                                            : " and " + tracker.uncertain() + " more may be"),
                     failed.cause());
         }
     }

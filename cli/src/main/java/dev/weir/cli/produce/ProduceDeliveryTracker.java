@@ -21,7 +21,8 @@ final class ProduceDeliveryTracker {
 
     /// The first record that failed.
     ///
-    /// @param number the record's position in send order, starting at 1
+    /// @param number the record's position in send order, starting at 1. If a node has rejected a
+    ///   batch for one invalid record, it is the position of that record.
     record Failure(ClientException cause, long number) {}
 
     private final Producer producer;
@@ -29,6 +30,12 @@ final class ProduceDeliveryTracker {
     private final AtomicLong sent = new AtomicLong();
     private final AtomicLong acknowledged = new AtomicLong();
     private final AtomicReference<@Nullable Failure> failure = new AtomicReference<>();
+
+    /// The failed records that may have been stored.
+    private final AtomicLong uncertain = new AtomicLong();
+
+    /// The index in the first failed batch of the next record that reports its failure.
+    private final AtomicLong batchIndex = new AtomicLong();
 
     /// The count at the previous call of [#isStalled]. Accessed only by the thread that calls it.
     private long lastAcknowledged = -1;
@@ -47,13 +54,44 @@ final class ProduceDeliveryTracker {
                 record,
                 (receipt, error) -> {
                     if (error != null) {
-                        failure.compareAndSet(null, new Failure(error, number));
+                        onFailure(error, number);
                     } else if (receipt != null) {
                         acknowledged.incrementAndGet();
                         onReceipt.accept(receipt);
                     }
                 });
         sent.set(number);
+    }
+
+    /// The records of a batch fail in order, and with the same exception.
+    @SuppressWarnings("ReferenceEquality")
+    private void onFailure(ClientException error, long number) {
+        if (mayBeStored(error)) {
+            uncertain.incrementAndGet();
+        }
+        var failed = new Failure(error, number);
+        var first = failure.compareAndExchange(null, failed);
+        if ((first == null || first.cause() == error)
+                && error instanceof ClientException.Rejected rejected) {
+            var index = String.valueOf(batchIndex.getAndIncrement());
+            if (index.equals(rejected.metadata().get("record_index"))) {
+                failure.set(failed);
+            }
+        }
+    }
+
+    /// Returns whether a record that has failed with this error may have been stored nevertheless.
+    static boolean mayBeStored(ClientException error) {
+        return switch (error) {
+            case ClientException.Rejected _ -> false;
+            case ClientException.DeliveryTimeout timeout -> timeout.isOutcomeUnknown();
+            default -> true;
+        };
+    }
+
+    /// Returns the number of failed records that may have been stored.
+    long uncertain() {
+        return uncertain.get();
     }
 
     long sent() {

@@ -59,9 +59,25 @@ class RecordLineFormatterTest {
         }
     }
 
+    @Test
+    void escapesControlCharactersOfARecordOnlyOnATerminal() throws IOException {
+        var data = UTF_8.encode("\u001b[2J$1\\\u009b\r\t\u00fc\n");
+        var record = new Record(0, 0, data, data, List.of(new RecordHeader("\u0007", data)));
+        var terminal = new ByteArrayOutputStream();
+        var file = new ByteArrayOutputStream();
+
+        RecordLineFormatter.parse("\\x1b%k%v%h", true).write(terminal, 0, record);
+        RecordLineFormatter.parse("%v", false).write(file, 0, record);
+
+        var escaped = "\\u001b[2J$1\\\\u009b\\r\t\u00fc\n";
+        assertThat(terminal.toString(UTF_8))
+                .isEqualTo("\u001b" + escaped + escaped + "\\u0007=" + escaped);
+        assertThat(ByteBuffer.wrap(file.toByteArray())).isEqualTo(data);
+    }
+
     private static String written(String format, Record record) throws IOException {
         var out = new ByteArrayOutputStream();
-        RecordLineFormatter.parse(format).write(out, 3, record);
+        RecordLineFormatter.parse(format, false).write(out, 3, record);
         return out.toString(ISO_8859_1);
     }
 }

@@ -5,8 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.weir.api.v1.RegisterSchemaRequest;
+import dev.weir.api.v1.SchemaType;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
+import dev.weir.broker.api.AvroStrings;
+import dev.weir.broker.service.schema.model.SchemaEnvelope;
 import dev.weir.cli.Weir;
 import dev.weir.client.ConsumerRecord;
 import dev.weir.client.NewTopic;
@@ -96,6 +100,66 @@ class RecordCommandsTest {
 
         assertThat(err.toString()).contains("increase grpc.max.message.bytes in the configuration");
         assertThat(endOf("larger", 0)).isEqualTo(1);
+    }
+
+    @Test
+    void rejectedRecordIsReportedAsNotStoredWithItsLineAndCause() throws IOException {
+        client.admin().createTopic(new NewTopic("linked", 1, 1, AvroStrings.VALIDATED), false);
+        int id =
+                register(
+                        "linked-value",
+                        "{'type':'record','name':'L','fields':[{'name':'next','type':['null','L']}]}");
+        var prefix = new String(SchemaEnvelope.encode(id, new byte[0]), UTF_8);
+        var lines = prefix + "\0\n" + prefix + "\2".repeat(900) + "\0\n";
+
+        assertThat(produce("linked", lines)).isEqualTo(1);
+
+        assertThat(err.toString())
+                .contains("line 2: the value", "levels deep", "this record was not stored")
+                .contains("of the 2 record(s) sent, " + endOf("linked", 0) + " are stored")
+                .doesNotContain("may");
+    }
+
+    @Test
+    void keySchemaNeedsAVersionOnlyIfItsSubjectHasSeveral() throws IOException {
+        createTopic("keyed", 1);
+        register("keyed-key", "'int'");
+        assertThat(produce("keyed", "a", "--key", "7", "--key-schema", "keyed-key")).isZero();
+
+        register("keyed-key", "'long'");
+
+        assertThat(produce("keyed", "b", "--key", "7", "--key-schema", "keyed-key")).isEqualTo(1);
+        assertThat(err.toString()).contains("\"keyed-key\" has several versions");
+        assertThat(produce("keyed", "c", "--key", "7", "--key-schema", "keyed-key:1")).isZero();
+        assertThat(produce("keyed", "8", "--schema", "keyed-key")).isZero();
+        var records = read(source("keyed", 1, 0), 3);
+        assertThat(records.get(1).record().key()).isEqualTo(records.get(0).record().key());
+    }
+
+    private static int register(String subject, String avro) {
+        var request = RegisterSchemaRequest.newBuilder().setSubject(subject);
+        request.getDefinitionBuilder()
+                .setType(SchemaType.SCHEMA_TYPE_AVRO)
+                .setText(avro.replace('\'', '"'));
+        return client.schemas().registerSchema(request.build()).getVersion().getId();
+    }
+
+    @Test
+    void groupStopsAtRemovedRecordsWithAdviceForOnePartition() throws IOException {
+        createTopic("gone", 2);
+        produce("gone", "1\n2\n3\n", "--partition", "1");
+        var partition = new TopicPartition("gone", 1);
+        client.admin().resetOffsets("a b", List.of(partition), StartPosition.at(1), false);
+        client.admin().deleteRecords(Map.of(partition, StartPosition.LATEST));
+        var reset = "--topic=gone:1 --to-earliest";
+
+        assertThat(run("consume", "gone", "--group", "a b", "--until-end")).isEqualTo(1);
+
+        assertThat(err.toString())
+                .contains("offsets 1 to 2", "weir group reset-offsets 'a b' " + reset);
+        assertThat(run("group", "reset-offsets", "a b", reset.split(" ")[0], "--to-earliest"))
+                .isZero();
+        assertThat(run("consume", "gone", "--group", "a b", "--until-end")).isZero();
     }
 
     @Test
