@@ -231,21 +231,21 @@ class DataDirectoryIT {
                 .containsOnly(entry(orders, 3L));
     }
 
-    /// The restart releases the acquired record. Whether a delay has ended depends on the time.
+    /// Whether the lock and the delay have ended depends on the time.
     private static void assertShareGroup(Admin admin) {
         var state =
-                await("the release of the old node's lock")
+                await("the coordinator of the share group")
                         .until(
                                 () ->
                                         admin.shareGroups()
                                                 .describe(DataDirectoryWriter.SHARE_GROUP)
                                                 .getPartitions(0),
-                                found -> found.getAcquired() == 0);
+                                found -> found.hasStartOffset());
         assertThat(state.getStartOffset()).isOne();
         assertThat(state.getNextOffset()).isEqualTo(5);
         assertThat(state.getTotalAccepted()).isEqualTo(2);
         assertThat(state.getArchiving()).isOne();
-        assertThat(state.getAvailable() + state.getDelayed()).isEqualTo(2);
+        assertThat(state.getAvailable() + state.getDelayed() + state.getAcquired()).isEqualTo(2);
     }
 
     /// These transactions have no records, so only their pending offsets show that they are open.

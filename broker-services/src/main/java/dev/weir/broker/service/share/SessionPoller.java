@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share;
 
+import java.util.stream.Stream;
 import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.cluster.routing.LeaderRequest;
 import dev.weir.broker.cluster.routing.LeaderRequest.Retry;
@@ -36,6 +37,9 @@ import java.util.function.LongFunction;
 /// number, and names the last poll whose records were passed to the client. The coordinator takes
 /// back the locks of all later polls, without counting a delivery.
 ///
+/// The client is told after 15 s that its acknowledgements are unconfirmed. They are still sent
+/// before the next poll, because their locks would otherwise expire as if the worker had failed.
+///
 /// Methods block. Only one thread may use an instance at a time.
 final class SessionPoller {
 
@@ -43,6 +47,9 @@ final class SessionPoller {
 
     private static final long POLL_TIMEOUT_MS = 15_000;
     private static final long RELEASE_TIMEOUT_MS = 30_000;
+
+    /// Keeps a poll with the longest reasons within the limits for a message between nodes.
+    private static final int MAX_UNCONFIRMED = 500;
 
     /// The time that the coordinator has to respond after a wait has ended.
     private static final long AWAIT_MARGIN_MS = 5_000;
@@ -73,6 +80,7 @@ final class SessionPoller {
     /// Atomic because the router starts attempts on its own threads.
     private final AtomicLong lastSequence = new AtomicLong();
 
+    private List<Acknowledgement> unconfirmed = List.of();
     private long receivedSequence;
     private int lockDurationMs;
     private boolean isIdle;
@@ -132,6 +140,10 @@ final class SessionPoller {
             Optional<ShareSessionId> predecessor,
             RequestContext caller) {
         long received = receivedSequence;
+        if (!tryConfirmEarlierAcknowledgements(caller)) {
+            keepUnconfirmed(acknowledgements);
+            return Optional.empty();
+        }
         var reply =
                 send(
                         sequence ->
@@ -148,11 +160,35 @@ final class SessionPoller {
                         !acknowledgements.isEmpty(),
                         caller,
                         POLL_TIMEOUT_MS);
+        if (reply.isEmpty()) {
+            keepUnconfirmed(acknowledgements);
+        }
         isIdle =
                 demand.maxRecords() > 0
                         && reply.isPresent()
                         && reply.get().polled().acquired().isEmpty();
         return reply;
+    }
+
+    /// They get a poll of their own, because a refusal fails all of a Kafka partition's
+    /// acknowledgements.
+    private boolean tryConfirmEarlierAcknowledgements(RequestContext caller) {
+        var earlier = unconfirmed;
+        unconfirmed = List.of();
+        if (earlier.isEmpty()
+                || send(withoutDemand(receivedSequence, earlier, Optional.empty()), true, caller, POLL_TIMEOUT_MS).isPresent()) {
+            return true;
+        }
+        unconfirmed = earlier;
+        return false;
+    }
+
+    private void keepUnconfirmed(List<Acknowledgement> acknowledgements) {
+        unconfirmed =
+                Stream.concat(unconfirmed.stream(), acknowledgements.stream())
+                        .filter(each -> each.type() != Acknowledgement.Type.RENEW)
+                        .limit(MAX_UNCONFIRMED)
+                        .toList();
     }
 
     /// Gives back some of the records of `reply`, and returns whether that was confirmed.
@@ -175,7 +211,7 @@ final class SessionPoller {
         try {
             var _ =
                     send(
-                            withoutDemand(receivedSequence, List.of(), Optional.of(cause)),
+                            withoutDemand(receivedSequence, unconfirmed, Optional.of(cause)),
                             true,
                             node,
                             RELEASE_TIMEOUT_MS);

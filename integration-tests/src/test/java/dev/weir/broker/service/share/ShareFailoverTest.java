@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share;
 
+import dev.weir.client.TopicPartition;
 import static dev.weir.broker.TestTransactionalProducer.CALLER;
 import static dev.weir.broker.service.group.share.core.Acknowledgement.Type.ACCEPT;
 import static dev.weir.testkit.Await.await;
@@ -98,6 +99,29 @@ class ShareFailoverTest {
             assertThat(member.receive(2))
                     .extracting(Received::value)
                     .containsExactly("lost-1", "lost-2");
+        }
+    }
+
+    @Test
+    void acceptanceThatOutlastsItsTimeoutIsAppliedWhenTheCoordinatorReturns(@TempDir Path directory) {
+        try (var cluster = TestCluster.ofThree(directory);
+                var client = WeirClient.connect(cluster.bootstrap())) {
+            cluster.createTopic(NAME, 1);
+            cluster.awaitMetadataSync();
+            produce(client, "accepted", "next");
+            var groups = client.admin().shareGroups();
+            groups.resetShareOffsets(NAME, Map.of(new TopicPartition(NAME, 0), 0L));
+            int coordinator = groups.describe(NAME).getCoordinator();
+            int other = coordinator % 3 + 1;
+            var member = new TestShareMember(cluster.node(other % 3 + 1), NAME, NAME);
+            var held = member.receive(1);
+
+            cluster.stopWithoutTransfers(coordinator, other);
+            assertThat(member.acknowledge(ACCEPT, held)).isNotEmpty();
+            cluster.start(coordinator, other);
+
+            assertThat(member.receive(1)).extracting(Received::value).containsExactly("next");
+            assertThat(groups.describe(NAME).getPartitions(0).getStartOffset()).isOne();
         }
     }
 
