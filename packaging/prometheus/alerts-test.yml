@@ -328,19 +328,47 @@ tests:
             exp_annotations:
               runbook: docs/guides/runbook.md#weirsharerecordold
               summary: 'A share group on node-1 has an unfinished record that is over an hour old'
+  - name: WeirShareRecordsFailing
+    interval: 1m
+    input_series:
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="SHARE_RECORDS_FAILING",severity="degraded",node=""}', values: '_ 2x80'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: WeirShareRecordsFailing, exp_alerts: []}
+      - eval_time: 8m
+        alertname: WeirShareRecordsFailing
+        exp_alerts:
+          - exp_labels: {severity: warning, job: weir}
+            exp_annotations:
+              runbook: docs/guides/runbook.md#weirsharerecordsfailing
+              summary: 'Share groups with records that keep failing: 2'
+      - {eval_time: 8m, alertname: WeirClusterDegraded, exp_alerts: []}
+  - name: WeirShareRecordsDiscarded
+    interval: 1m
+    input_series:
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="SHARE_RECORDS_DISCARDED",severity="degraded",node=""}', values: '_ 2x80'}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: WeirShareRecordsDiscarded, exp_alerts: []}
+      - eval_time: 3m
+        alertname: WeirShareRecordsDiscarded
+        exp_alerts:
+          - exp_labels: {severity: warning, job: weir}
+            exp_annotations:
+              runbook: docs/guides/runbook.md#weirsharerecordsdiscarded
+              summary: 'Share groups that discarded records within the last hour: 2'
+      - {eval_time: 8m, alertname: WeirClusterDegraded, exp_alerts: []}
   - name: WeirDeadLettersFailing
     interval: 1m
     input_series:
-      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="DEAD_LETTERS_FAILING",severity="degraded",node="2"}', values: '_ 1x80'}
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="DEAD_LETTERS_FAILING",severity="degraded",node=""}', values: '_ 2x80'}
     alert_rule_test:
       - {eval_time: 5m, alertname: WeirDeadLettersFailing, exp_alerts: []}
       - eval_time: 8m
         alertname: WeirDeadLettersFailing
         exp_alerts:
-          - exp_labels: {severity: warning, job: weir, node: "2"}
+          - exp_labels: {severity: warning, job: weir}
             exp_annotations:
               runbook: docs/guides/runbook.md#weirdeadlettersfailing
-              summary: 'A share group on node 2 cannot write to its dead-letter topic'
+              summary: 'Share groups that cannot write to their dead-letter topic: 2'
       - {eval_time: 8m, alertname: WeirClusterDegraded, exp_alerts: []}
   - name: WeirShareRecordsExpiring
     interval: 1m
@@ -359,16 +387,16 @@ tests:
   - name: WeirShareRecordsRemoved
     interval: 1m
     input_series:
-      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="SHARE_RECORDS_REMOVED",severity="degraded",node="2"}', values: '_ 1x80'}
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="SHARE_RECORDS_REMOVED",severity="degraded",node=""}', values: '_ 2x80'}
     alert_rule_test:
       - {eval_time: 0m, alertname: WeirShareRecordsRemoved, exp_alerts: []}
-      - eval_time: 1m
+      - eval_time: 3m
         alertname: WeirShareRecordsRemoved
         exp_alerts:
-          - exp_labels: {severity: critical, job: weir, node: "2"}
+          - exp_labels: {severity: critical, job: weir}
             exp_annotations:
               runbook: docs/guides/runbook.md#weirsharerecordsremoved
-              summary: 'A share group on node 2 lost unfinished records to retention or truncation'
+              summary: 'Share groups that lost unfinished records to retention or truncation: 2'
       - {eval_time: 8m, alertname: WeirClusterDegraded, exp_alerts: []}
   - name: WeirRemoteReadFailing
     interval: 1m

@@ -175,12 +175,25 @@ groups:
         annotations:
           summary: 'A share group on {{ $labels.instance }} has an unfinished record that is over an hour old'
           runbook: docs/guides/runbook.md#weirsharerecordold
-      - alert: WeirDeadLettersFailing
-        expr: max by (job, node) (weir_cluster_findings{code="DEAD_LETTERS_FAILING"}) > 0
+      - alert: WeirShareRecordsFailing
+        expr: sum by (job) (weir_cluster_findings{code="SHARE_RECORDS_FAILING"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'A share group on node {{ $labels.node }} cannot write to its dead-letter topic'
+          summary: 'Share groups with records that keep failing: {{ $value }}'
+          runbook: docs/guides/runbook.md#weirsharerecordsfailing
+      - alert: WeirShareRecordsDiscarded
+        expr: sum by (job) (weir_cluster_findings{code="SHARE_RECORDS_DISCARDED"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'Share groups that discarded records within the last hour: {{ $value }}'
+          runbook: docs/guides/runbook.md#weirsharerecordsdiscarded
+      - alert: WeirDeadLettersFailing
+        expr: sum by (job) (weir_cluster_findings{code="DEAD_LETTERS_FAILING"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Share groups that cannot write to their dead-letter topic: {{ $value }}'
           runbook: docs/guides/runbook.md#weirdeadlettersfailing
       - alert: WeirShareRecordsExpiring
         expr: sum by (job) (weir_cluster_findings{code="SHARE_RECORDS_EXPIRING"}) > 0
@@ -190,10 +203,10 @@ groups:
           summary: 'Share groups that will soon lose unfinished records to retention: {{ $value }}'
           runbook: docs/guides/runbook.md#weirsharerecordsexpiring
       - alert: WeirShareRecordsRemoved
-        expr: max by (job, node) (weir_cluster_findings{code="SHARE_RECORDS_REMOVED"}) > 0
+        expr: sum by (job) (weir_cluster_findings{code="SHARE_RECORDS_REMOVED"}) > 0
         labels: {severity: critical}
         annotations:
-          summary: 'A share group on node {{ $labels.node }} lost unfinished records to retention or truncation'
+          summary: 'Share groups that lost unfinished records to retention or truncation: {{ $value }}'
           runbook: docs/guides/runbook.md#weirsharerecordsremoved
       - alert: WeirRemoteReadFailing
         expr: max by (job, node) (weir_cluster_findings{code="REMOTE_READ_FAILING"}) > 0
@@ -266,7 +279,7 @@ groups:
       - alert: WeirClusterDegraded
         expr: >-
           max by (job, code, node) (weir_cluster_findings{severity="degraded",
-          code!~"NODE_DOWN|PARTITIONS_UNDER_REPLICATED|REASSIGNMENTS_BLOCKED|POSSIBLE_DATA_LOSS|QUORUM_RECOVERED|REPLICAS_AHEAD|DISK_NEARLY_FULL|NODE_STALLED|REPLICAS_CORRUPT|GROUP_LAGGING|GROUP_WITHOUT_MEMBERS|GROUP_MISSED_RECORDS|DEAD_LETTERS_FAILING|SHARE_RECORDS_EXPIRING|SHARE_RECORDS_REMOVED|REMOTE_READ_FAILING|REMOTE_UPLOAD_STUCK|REMOTE_RECORDS_LOST|REMOTE_CLEANUP_STUCK|CLOCK_UNRELIABLE|CERTIFICATE_EXPIRING|GC_OVERLOADED|LIMIT_NEARLY_REACHED"}) > 0
+          code!~"NODE_DOWN|PARTITIONS_UNDER_REPLICATED|REASSIGNMENTS_BLOCKED|POSSIBLE_DATA_LOSS|QUORUM_RECOVERED|REPLICAS_AHEAD|DISK_NEARLY_FULL|NODE_STALLED|REPLICAS_CORRUPT|GROUP_LAGGING|GROUP_WITHOUT_MEMBERS|GROUP_MISSED_RECORDS|DEAD_LETTERS_FAILING|SHARE_RECORDS_FAILING|SHARE_RECORDS_DISCARDED|SHARE_RECORDS_EXPIRING|SHARE_RECORDS_REMOVED|REMOTE_READ_FAILING|REMOTE_UPLOAD_STUCK|REMOTE_RECORDS_LOST|REMOTE_CLEANUP_STUCK|CLOCK_UNRELIABLE|CERTIFICATE_EXPIRING|GC_OVERLOADED|LIMIT_NEARLY_REACHED"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:

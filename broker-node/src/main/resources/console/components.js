@@ -40,13 +40,8 @@ export function Sparkline({ values, label }) {
   return html`<svg class="spark" viewBox="0 0 60 16" role="img" aria-label=${label}><path d=${path.join("")}/></svg>`;
 }
 
-// A node's findings count its share groups without naming them. The pattern must match ShareProblemTracker.java.
-export const isAboutShareGroups = finding => finding.node !== undefined && /: \d+ share groups? /.test(finding.title);
-
 // A finding's title, with a link to the topic, group or node that it concerns.
 function FindingTitle({ finding }) {
-  if (isAboutShareGroups(finding))
-    return html`<a href=${link("groups", { kind: "GROUP_FILTER_SHARE_PROBLEM" })}>${finding.title}</a>`;
   const name =
     finding.topic ??
     finding.group ??

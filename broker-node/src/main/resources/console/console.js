@@ -1,7 +1,7 @@
 // The console's entry point: routing, navigation, keyboard shortcuts and preferences.
 import { html, render, useEffect, useState } from "./preact.js";
 import { checkSession, isDenied, live, session, signOut, useCall, useLive } from "./api.js";
-import { currentRoute, HasController, isAboutShareGroups, link, StaleNotice, Time } from "./components.js";
+import { currentRoute, HasController, link, StaleNotice, Time } from "./components.js";
 import { exactTime, nodeTime, plural, zone } from "./format.js";
 import { GoToDialog, ShortcutsDialog } from "./find.js";
 import { Overview } from "./overview.js";
@@ -171,8 +171,7 @@ function useShortcuts(open) {
 }
 
 function Menu({ current, findings }) {
-  const findingsFor = kind =>
-    findings.filter(each => (isAboutShareGroups(each) ? kind === "group" : each[kind] !== undefined));
+  const findingsFor = kind => findings.filter(each => each[kind] !== undefined);
   return html`<nav aria-label="Pages">${Object.entries(PAGES)
     .filter(([, page]) => page.icon)
     .map(([name, page]) => {

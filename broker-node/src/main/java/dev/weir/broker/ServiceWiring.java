@@ -616,7 +616,11 @@ public final class ServiceWiring implements AutoCloseable {
                 new ExplainService(
                         resolver,
                         groups,
-                        new ShareGroupExplainer(shares, shareCoordinator, admin),
+                        new ShareGroupExplainer(
+                                shares,
+                                shareCoordinator,
+                                () -> configs.resolver(dependencies.metadata().image()),
+                                admin),
                         offsets,
                         status.collector()::withoutUnreadRecords,
                         peers,

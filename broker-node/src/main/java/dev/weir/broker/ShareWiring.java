@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.foundation.limits.NodeReadiness;
 import dev.weir.broker.cluster.routing.RequestPartitionResolver;
+import dev.weir.broker.foundation.limits.NodeReadiness;
 import dev.weir.broker.foundation.limits.OpenStreamRegistry;
 import dev.weir.broker.foundation.limits.request.RequestResources;
 import dev.weir.broker.foundation.net.PeerClient;
@@ -114,7 +114,6 @@ final class ShareWiring {
                         groups.nodeId(),
                         dependencies.groups(),
                         admin,
-                        dependencies.node().problems(),
                         dependencies.metrics(),
                         groups.leaders().scheduler());
     }

@@ -2,10 +2,8 @@
 package dev.weir.it;
 
 import static dev.weir.it.ClusterAwait.awaitCluster;
-
-import static org.assertj.core.api.Assertions.assertThat;
-
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.Admin;
 import dev.weir.client.ConfigResource;
@@ -167,9 +165,9 @@ class ConsoleShareGroupsIT {
         produce("mail", "malformed", 1);
         var config = WorkerConfig.of(group, "mail");
         try (var _ = console.client().worker(config, each -> each.reject("no address").join())) {
-            page.click("Node " + coordinator(group) + ": 1 share group cannot write");
-            tour.expect(
-                    "main",
+            tour.expect("main", group, "cannot write dead letters");
+            tour.open(
+                    "groups?kind=GROUP_FILTER_SHARE_PROBLEM",
                     "Share groups with problems",
                     group + " share group dead letters failing");
             checkLayout("share-groups");

@@ -2,6 +2,7 @@
 package dev.weir.cli.cluster;
 
 import dev.weir.api.v1.AcknowledgeLossRequest;
+import dev.weir.api.v1.HealthStatus;
 import dev.weir.api.v1.ListLossesRequest;
 import dev.weir.api.v1.ListLossesResponse;
 import dev.weir.api.v1.SkippedRecords;
@@ -21,6 +22,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 import java.util.List;
+import java.util.Set;
 
 /// The `weir cluster acknowledge-loss` command. After an event that may have lost records, such as
 /// an unclean election, the cluster's health reports a problem until an operator acknowledges it.
@@ -56,6 +58,17 @@ import java.util.List;
             "  weir cluster acknowledge-loss --quorum-recovery"
         })
 final class AcknowledgeLossCommand extends ClientCommand {
+
+    /// The limit of `ExplainClusterResponse.skipped_records`.
+    private static final int MAX_SKIPS = 4_000;
+
+    /// The health findings with which the report of a group or partition may be missing.
+    private static final Set<String> INCOMPLETE_REPORTS =
+            Set.of(
+                    "REPORT_INCOMPLETE",
+                    "NODE_UNREACHABLE",
+                    "PARTITIONS_OFFLINE",
+                    "COORDINATOR_STATE_TOO_LARGE");
 
     @Option(
             names = "--topic",
@@ -135,7 +148,20 @@ final class AcknowledgeLossCommand extends ClientCommand {
         if (isRecoveryOnly || epoch != null) {
             return List.of();
         }
-        return admin.explainCluster().getSkippedRecordsList().stream()
+        var health = admin.explainCluster();
+        if (health.getStatus() == HealthStatus.HEALTH_STATUS_UNKNOWN
+                || health.getFindingsList().stream()
+                        .anyMatch(finding -> INCOMPLETE_REPORTS.contains(finding.getCode()))) {
+            err().println(
+                            "warning: some groups may not be listed, because nodes or partitions"
+                                    + " are unavailable; see 'weir cluster health'");
+        } else if (health.getSkippedRecordsCount() >= MAX_SKIPS) {
+            err().printf(
+                            "warning: only the first %d partitions with missed records are"
+                                    + " considered; acknowledge them, and run the command again%n",
+                            MAX_SKIPS);
+        }
+        return health.getSkippedRecordsList().stream()
                 .filter(each -> group == null || each.getGroup().equals(group))
                 .filter(each -> topic == null || each.getTopic().equals(topic))
                 .filter(each -> partitions.isEmpty() || partitions.contains(each.getPartition()))

@@ -2,9 +2,9 @@
 package dev.weir.broker.api;
 
 import static dev.weir.testkit.Await.await;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.api.v1.ExplainClusterRequest;
 import dev.weir.api.v1.ExplainGroupRequest;
 import dev.weir.api.v1.ExplainRecordRequest;
 import dev.weir.api.v1.ExplainRecordResponse;
@@ -12,7 +12,6 @@ import dev.weir.api.v1.ExplainServiceGrpc;
 import dev.weir.api.v1.ReceiveRequest;
 import dev.weir.api.v1.ShareGroupServiceGrpc;
 import dev.weir.broker.TestCluster;
-import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.client.ConfigResource;
 import dev.weir.client.NewTopic;
 import dev.weir.client.TopicPartition;
@@ -132,8 +131,11 @@ class DeadLetterOutageTest {
     }
 
     private boolean hasProblem() {
-        return cluster.runningIds().stream()
-                .flatMap(id -> cluster.node(id).problems().current().stream())
-                .anyMatch(problem -> problem.code() == HealthCode.DEAD_LETTERS_FAILING);
+        return explain(cluster.runningIds().getFirst())
+                .explainCluster(ExplainClusterRequest.getDefaultInstance())
+                .getFindingsList()
+                .stream()
+                .filter(finding -> finding.getGroup().equals(GROUP))
+                .anyMatch(finding -> finding.getCode().equals("DEAD_LETTERS_FAILING"));
     }
 }

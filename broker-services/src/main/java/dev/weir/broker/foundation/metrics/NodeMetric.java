@@ -97,6 +97,10 @@ public enum NodeMetric {
             "gauge",
             "Records that share groups have examined and not finished, by `state`: "
                     + "`available`, `blocked`, `acquired`, `delayed` or `archiving`."),
+    SHARE_FAILING(
+            "weir_share_failing_records",
+            "gauge",
+            "Unfinished records that keep failing, and that their share group keeps retrying."),
     SHARE_FINISHED(
             "weir_share_finished_records",
             "gauge",

@@ -3,6 +3,7 @@ package dev.weir.broker.operations.diagnostics.explain;
 
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.operations.diagnostics.explain.core.Finding;
+import dev.weir.broker.operations.diagnostics.explain.core.RetentionOutlook;
 import dev.weir.broker.operations.diagnostics.explain.core.ShareGroupFindings;
 import dev.weir.broker.operations.diagnostics.explain.core.ShareGroupFindings.Backlog;
 import dev.weir.broker.service.group.share.core.ShareEvent;
@@ -11,19 +12,25 @@ import dev.weir.broker.service.share.model.ShareCoordinator;
 import dev.weir.broker.service.share.model.ShareGroupDetails;
 import dev.weir.broker.service.share.model.ShareServices;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.time.Clock;
 
 import java.util.HashMap;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 
 /// Collects the state of a share group that this node coordinates, and diagnoses it for
 /// [ExplainService]. Thread-safe; never blocks.
 ///
+/// @param configs supplies the current configuration of the topics
 /// @param pool runs the diagnoses, to keep the threads of coordinators free
 public record ShareGroupExplainer(
-        ShareServices shares, ShareCoordinator coordinator, Executor pool) {
+        ShareServices shares,
+        ShareCoordinator coordinator,
+        Supplier<ConfigResolver> configs,
+        Executor pool) {
 
     /// Shorter than the wait for the coordinator, so that a slow partition leader is not reported
     /// as a slow coordinator.
@@ -34,9 +41,8 @@ public record ShareGroupExplainer(
     }
 
     CompletableFuture<List<Finding>> group(String group, RequestContext caller) {
-        var bounded = caller.withTimeout(Clock.SYSTEM.monotonicMs(), BACKLOG_TIMEOUT_MS);
         return shares.admin()
-                .describe(group, true, bounded)
+                .describe(group, true, bounded(caller))
                 .thenApplyAsync(details -> findings(details).ofGroup(), pool);
     }
 
@@ -44,7 +50,7 @@ public record ShareGroupExplainer(
     CompletableFuture<List<Finding>> record(
             String group, TopicIdPartition partition, long offset, RequestContext caller) {
         var inspect = new ShareEvent.Inspect(partition, offset);
-        var described = shares.admin().describe(group, false, caller);
+        var described = shares.admin().describe(group, true, bounded(caller));
         return described
                 .thenCompose(_ -> coordinator.submitLocal(group, inspect, caller))
                 .thenApply(ShareResult.Inspected.class::cast)
@@ -54,12 +60,23 @@ public record ShareGroupExplainer(
                         pool);
     }
 
-    private static ShareGroupFindings findings(ShareGroupDetails details) {
+    private static RequestContext bounded(RequestContext caller) {
+        return caller.withTimeout(Clock.SYSTEM.monotonicMs(), BACKLOG_TIMEOUT_MS);
+    }
+
+    private ShareGroupFindings findings(ShareGroupDetails details) {
+        var resolver = configs.get();
+        long wallMs = System.currentTimeMillis();
         var backlogs = new HashMap<TopicIdPartition, Backlog>();
         details.backlogs()
                 .forEach(
-                        (id, each) ->
-                                backlogs.put(id, new Backlog(each.logStartOffset(), each.lag())));
+                        (id, each) -> {
+                            long ageMs = wallMs - each.oldestTimestampMs().orElse(wallMs);
+                            var warning =
+                                    RetentionOutlook.of(resolver, id.topicId()).warning(ageMs, 0);
+                            backlogs.put(
+                                    id, new Backlog(each.logStartOffset(), each.lag(), warning));
+                        });
         return new ShareGroupFindings(
                 details.group(), details.hasHiddenTopics(), details.deadLetterTopic(), backlogs);
     }

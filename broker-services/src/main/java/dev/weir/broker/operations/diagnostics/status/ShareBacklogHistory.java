@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.operations.diagnostics.status;
 
-import dev.weir.broker.operations.diagnostics.status.ShareProblemTracker.Kind;
 import dev.weir.broker.operations.diagnostics.status.core.LagThresholds;
 import dev.weir.broker.operations.diagnostics.status.core.LagTrend;
+import dev.weir.broker.operations.diagnostics.status.core.ShareProblem;
 import dev.weir.broker.service.share.model.ShareGroupDetails;
 
 import java.util.EnumSet;
@@ -15,7 +15,7 @@ import java.util.Set;
 /// reads a partition only while it has work to deliver there. Not thread-safe.
 final class ShareBacklogHistory {
 
-    private final Set<Kind> problems = EnumSet.noneOf(Kind.class);
+    private final Set<ShareProblem> problems = EnumSet.noneOf(ShareProblem.class);
     private LagTrend trend = LagTrend.NONE;
     private long lastActiveMs;
     private long finished = -1;
@@ -30,7 +30,7 @@ final class ShareBacklogHistory {
         lastActiveMs = nowMs;
     }
 
-    Set<Kind> problems() {
+    Set<ShareProblem> problems() {
         return Set.copyOf(problems);
     }
 
@@ -41,7 +41,7 @@ final class ShareBacklogHistory {
         if (hasMembers || (finished >= 0 && finished != sums.finished)) {
             lastActiveMs = nowMs;
             endsWhenActive = sums.isComplete ? sums.ends : -1;
-            problems.remove(Kind.WITHOUT_MEMBERS);
+            problems.remove(ShareProblem.WITHOUT_MEMBERS);
         }
         finished = sums.finished;
         if (sums.removed > removed) {
@@ -59,15 +59,15 @@ final class ShareBacklogHistory {
             problems.clear();
         }
         if (nowMs < removalReportedUntilMs) {
-            problems.add(Kind.REMOVED);
+            problems.add(ShareProblem.REMOVED);
         }
         boolean isGrowing = trend.isFallingBehind();
         if (idleMs >= LagThresholds.STOPPED_AFTER_MS) {
             if (sums.ends != endsWhenActive && LagThresholds.isReached(sums.lagMs, true)) {
-                problems.add(Kind.WITHOUT_MEMBERS);
+                problems.add(ShareProblem.WITHOUT_MEMBERS);
             }
         } else if ((hasMembers || isGrowing) && LagThresholds.isReached(sums.lagMs, isGrowing)) {
-            problems.add(Kind.LAGGING);
+            problems.add(ShareProblem.LAGGING);
         }
     }
 
@@ -87,7 +87,7 @@ final class ShareBacklogHistory {
             members.forEach(member -> subscribed.addAll(member.topics()));
             for (var partition : details.group().partitions()) {
                 var totals = partition.totals();
-                finished += totals.accepted() + totals.deadLettered() + totals.discarded();
+                finished += totals.accepted() + totals.deadLettered();
                 boolean isCounted = members.isEmpty() || subscribed.contains(partition.topic());
                 var backlog = details.backlogs().get(partition.id());
                 if (backlog == null) {

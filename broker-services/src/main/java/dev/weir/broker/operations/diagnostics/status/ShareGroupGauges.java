@@ -65,6 +65,8 @@ final class ShareGroupGauges {
         registerState("acquired", Counts::acquired);
         registerState("delayed", Counts::delayed);
         registerState("archiving", Counts::archiving);
+        metrics.gauge(
+                NodeMetric.SHARE_FAILING, () -> sumOfPartitions(each -> each.failing().count()));
         registerOutcome("accepted", Totals::accepted);
         registerOutcome("dead_lettered", Totals::deadLettered);
         registerOutcome("discarded", Totals::discarded);

@@ -3,7 +3,7 @@ package dev.weir.broker.operations.diagnostics.status;
 
 import dev.weir.broker.foundation.error.MessageSanitizer;
 import dev.weir.broker.foundation.metrics.NodeMetrics;
-import dev.weir.broker.foundation.problem.NodeProblemRegistry;
+import dev.weir.broker.operations.diagnostics.status.core.ShareProblem;
 import dev.weir.broker.service.group.GroupCoordinator;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;
 import dev.weir.broker.service.share.model.ShareAdminService;
@@ -19,10 +19,12 @@ import dev.weir.time.Scheduler;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -40,7 +42,6 @@ public final class ShareGroupMonitor implements ImageListener {
 
     private final int nodeId;
     private final GroupCoordinator coordinator;
-    private final NodeProblemRegistry problems;
     private final Scheduler timers;
     private final ShareGroupGauges gauges;
     private final ShareProblemTracker tracker = new ShareProblemTracker();
@@ -50,19 +51,17 @@ public final class ShareGroupMonitor implements ImageListener {
     private volatile boolean hasActivity;
 
     /// Replaced only by the timer thread, which also runs the tracker.
-    private volatile Map<ShareProblemTracker.Kind, SortedSet<String>> reported = Map.of();
+    private volatile Map<ShareProblem, SortedSet<String>> reported = Map.of();
 
     /// Registers the metrics.
     public ShareGroupMonitor(
             int nodeId,
             GroupCoordinator coordinator,
             ShareAdminService admin,
-            NodeProblemRegistry problems,
             NodeMetrics metrics,
             Scheduler timers) {
         this.nodeId = nodeId;
         this.coordinator = coordinator;
-        this.problems = problems;
         this.timers = timers;
         this.gauges = new ShareGroupGauges(nodeId, admin, metrics, this::onBacklog);
     }
@@ -144,21 +143,19 @@ public final class ShareGroupMonitor implements ImageListener {
                                 details, Clock.SYSTEM.monotonicMs(), System.currentTimeMillis()));
     }
 
-    private void report(Map<ShareProblemTracker.Kind, SortedSet<String>> found) {
-        for (var kind : ShareProblemTracker.Kind.values()) {
-            var groups = found.get(kind);
-            if (groups == null) {
-                problems.clear(kind.code());
-            } else if (!groups.equals(reported.get(kind))) {
-                var problem = kind.problem(groups.size());
-                problems.raise(problem);
-                var names = groups.stream().map(MessageSanitizer::quote).toList();
-                LOG.atWarn()
-                        .addKeyValue("code", kind.code())
-                        .addKeyValue("groups", DisplayText.abbreviatedList(names))
-                        .log(problem.message());
-            }
-        }
+    private void report(Map<ShareProblem, SortedSet<String>> found) {
+        found.forEach(
+                (problem, groups) -> {
+                    var added = new TreeSet<>(groups);
+                    added.removeAll(reported.getOrDefault(problem, Collections.emptySortedSet()));
+                    if (!added.isEmpty()) {
+                        var names = added.stream().map(MessageSanitizer::quote).toList();
+                        LOG.atWarn()
+                                .addKeyValue("code", problem.code())
+                                .addKeyValue("groups", DisplayText.abbreviatedList(names))
+                                .log("A share group {}. {}", problem.condition(), problem.remedy());
+                    }
+                });
         reported = found;
     }
 

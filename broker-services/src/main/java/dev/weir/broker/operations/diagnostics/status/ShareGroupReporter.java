@@ -48,7 +48,11 @@ public record ShareGroupReporter(
                 offsets.put(each.id(), new CommittedOffset(each.startOffset(), "", 0));
                 positions.put(
                         each.id(),
-                        new ShareProgress.Position(each.nextOffset(), each.counts().unfinished()));
+                        new ShareProgress.Position(
+                                each.nextOffset(),
+                                each.counts().unfinished(),
+                                each.failing(),
+                                each.totals().discarded()));
             }
         }
         int members = group.members().size();

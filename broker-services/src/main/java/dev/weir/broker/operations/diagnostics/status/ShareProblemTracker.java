@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.operations.diagnostics.status;
 
-import dev.weir.broker.foundation.problem.core.HealthCode;
-import dev.weir.broker.foundation.problem.core.NodeProblem;
-import dev.weir.broker.foundation.problem.core.Severity;
+import dev.weir.broker.operations.diagnostics.status.core.ShareProblem;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;
 import dev.weir.broker.service.share.model.ShareGroupDetails;
 import dev.weir.common.TopicIdPartition;
@@ -21,48 +19,12 @@ import java.util.stream.Collectors;
 ///
 /// A busy group often reaches a limit, and a read fails at every change of leader. Either is a
 /// problem only if the partition also finishes no record for a minute. Other records can pass an
-/// unreadable one, so while reads fail, only finishing the oldest record counts as progress.
+/// unreadable one, so while reads fail, only finishing the oldest record counts as progress. A
+/// discarded record never does.
 final class ShareProblemTracker {
 
     private static final long STALLED_MS = 60_000;
     static final long REMOVAL_REPORTED_MS = 3_600_000;
-
-    /// The problems of share groups.
-    enum Kind {
-        DEAD_LETTERS(
-                HealthCode.DEAD_LETTERS_FAILING, "cannot write dead letters; the records are kept"),
-        LAGGING(HealthCode.GROUP_LAGGING, "cannot keep up; check the workers, or start more"),
-        WITHOUT_MEMBERS(
-                HealthCode.GROUP_WITHOUT_MEMBERS,
-                "had no members for a minute while records were waiting; start a worker"),
-        STALLED(
-                HealthCode.SHARE_GROUP_STALLED,
-                "stalled for a minute in a partition that is unreadable or at a limit"),
-        REMOVED(
-                HealthCode.SHARE_RECORDS_REMOVED,
-                "lost unfinished records to retention or truncation within the last hour");
-
-        private final HealthCode code;
-        private final String text;
-
-        Kind(HealthCode code, String text) {
-            this.code = code;
-            this.text = text;
-        }
-
-        HealthCode code() {
-            return code;
-        }
-
-        /// Describes the problem without naming groups, because ACLs do not filter the text.
-        NodeProblem problem(int groupCount) {
-            return new NodeProblem(
-                    code,
-                    Severity.DEGRADED,
-                    groupCount + (groupCount == 1 ? " share group " : " share groups ") + text,
-                    "The node's log names the groups, and 'weir explain group' shows the cause.");
-        }
-    }
 
     private record Key(String group, TopicIdPartition partition) {}
 
@@ -82,23 +44,28 @@ final class ShareProblemTracker {
     ///
     /// @param nowMs the monotonic time
     /// @param wallMs the time in milliseconds since the Unix epoch
-    Map<Kind, SortedSet<String>> update(List<ShareGroupSnapshot> groups, long nowMs, long wallMs) {
-        var found = new EnumMap<Kind, SortedSet<String>>(Kind.class);
+    Map<ShareProblem, SortedSet<String>> update(List<ShareGroupSnapshot> groups, long nowMs, long wallMs) {
+        var found = new EnumMap<ShareProblem, SortedSet<String>>(ShareProblem.class);
         var current = new HashMap<Key, Stall>();
         for (var group : groups) {
-            var kinds = EnumSet.noneOf(Kind.class);
+            var problems = EnumSet.noneOf(ShareProblem.class);
             var backlog = backlogs.get(group.name());
             if (backlog != null) {
-                kinds.addAll(backlog.problems());
+                problems.addAll(backlog.problems());
             }
             for (var partition : group.partitions()) {
                 if (partition.counts().archiving() > 0
                         && !partition.deadLetterFailure().isEmpty()) {
-                    kinds.add(Kind.DEAD_LETTERS);
+                    problems.add(ShareProblem.DEAD_LETTERS);
                 }
-                if (partition.lastRemovalMs() > 0
-                        && wallMs - partition.lastRemovalMs() < REMOVAL_REPORTED_MS) {
-                    kinds.add(Kind.REMOVED);
+                if (partition.failing().count() > 0) {
+                    problems.add(ShareProblem.FAILING);
+                }
+                if (isRecent(partition.lastDiscardMs(), wallMs)) {
+                    problems.add(ShareProblem.DISCARDED);
+                }
+                if (isRecent(partition.lastRemovalMs(), wallMs)) {
+                    problems.add(ShareProblem.REMOVED);
                 }
                 // Without members, nothing retries a failed read or works off a limit.
                 if (!group.members().isEmpty() && isPaused(partition)) {
@@ -106,18 +73,22 @@ final class ShareProblemTracker {
                     var stall = stall(key, partition, nowMs);
                     current.put(key, stall);
                     if (nowMs - stall.sinceMs() >= STALLED_MS) {
-                        kinds.add(Kind.STALLED);
+                        problems.add(ShareProblem.STALLED);
                     }
                 }
             }
-            kinds.forEach(
-                    kind -> found.computeIfAbsent(kind, _ -> new TreeSet<>()).add(group.name()));
+            problems.forEach(
+                    problem -> found.computeIfAbsent(problem, _ -> new TreeSet<>()).add(group.name()));
         }
         stalls = current;
         backlogs.keySet()
                 .retainAll(
                         groups.stream().map(ShareGroupSnapshot::name).collect(Collectors.toSet()));
         return found;
+    }
+
+    private static boolean isRecent(long lossMs, long wallMs) {
+        return lossMs > 0 && wallMs - lossMs < REMOVAL_REPORTED_MS;
     }
 
     private static boolean isPaused(ShareGroupSnapshot.PartitionState partition) {
@@ -127,7 +98,7 @@ final class ShareProblemTracker {
 
     private Stall stall(Key key, ShareGroupSnapshot.PartitionState partition, long nowMs) {
         var totals = partition.totals();
-        long finished = totals.accepted() + totals.deadLettered() + totals.discarded();
+        long finished = totals.accepted() + totals.deadLettered();
         var before = stalls.get(key);
         long start = partition.startOffset();
         boolean isUnreadable = !partition.scanFailure().isEmpty();

@@ -3,9 +3,10 @@ package dev.weir.broker.operations.diagnostics.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.operations.diagnostics.status.ShareProblemTracker.Kind;
+import dev.weir.broker.operations.diagnostics.status.core.ShareProblem;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.Counts;
+import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.Failing;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.Limit;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.Member;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.PartitionState;
@@ -33,7 +34,7 @@ class ShareProblemTrackerTest {
         assertThat(sample(0, Limit.LOCKS, 1, 0)).isEmpty();
         assertThat(sample(60_000, Limit.LOCKS, 2, 0)).isEmpty();
         assertThat(sample(119_999, Limit.LOCKS, 2, 0)).isEmpty();
-        assertThat(sample(120_000, Limit.LOCKS, 2, 0)).containsExactly(Kind.STALLED);
+        assertThat(sample(120_000, Limit.LOCKS, 2, 0)).containsExactly(ShareProblem.STALLED);
         assertThat(sample(125_000, Limit.NONE, 2, 0)).isEmpty();
         assertThat(sample(130_000, Limit.LOCKS, 2, 0)).isEmpty();
     }
@@ -41,21 +42,35 @@ class ShareProblemTrackerTest {
     @Test
     void unreadableRecordIsReportedWhileOthersAreFinished() {
         assertThat(sample(0, Limit.NONE, 1, 0, "corrupt")).isEmpty();
-        assertThat(sample(60_000, Limit.NONE, 2, 0, "corrupt")).containsExactly(Kind.STALLED);
+        assertThat(sample(60_000, Limit.NONE, 2, 0, "corrupt")).containsExactly(ShareProblem.STALLED);
         assertThat(sample(65_000, Limit.NONE, 3, 0, "")).isEmpty();
     }
 
     @Test
+    void failingRecordsAreReportedUntilTheyAreFinished() {
+        assertThat(sample(0, 0, 0, new Failing(20, 0))).containsExactly(ShareProblem.FAILING);
+        assertThat(sample(5_000, 0, 0, Failing.NONE)).isEmpty();
+    }
+
+    @Test
+    void discardsAreReportedForAnHourAndAreNoProgress() {
+        assertThat(sample(1, 1, 1, Failing.NONE)).containsExactly(ShareProblem.DISCARDED);
+        assertThat(sample(60_001, 2, 60_001, Failing.NONE))
+                .containsExactly(ShareProblem.DISCARDED, ShareProblem.STALLED);
+        assertThat(sample(3_660_001, 2, 60_001, Failing.NONE)).containsExactly(ShareProblem.STALLED);
+    }
+
+    @Test
     void removalIsReportedForAnHour() {
-        assertThat(sample(3_600_000, Limit.NONE, 0, 1)).containsExactly(Kind.REMOVED);
+        assertThat(sample(3_600_000, Limit.NONE, 0, 1)).containsExactly(ShareProblem.REMOVED);
         assertThat(sample(3_600_001, Limit.NONE, 0, 1)).isEmpty();
     }
 
     @Test
     void steadyLagIsReportedAfterTenMinutesUntilItIsKnownToHaveEnded() {
         assertThat(measure(599_999, true, backlog(0, 200))).isEmpty();
-        assertThat(measure(600_000, true, backlog(0, 200))).containsExactly(Kind.LAGGING);
-        assertThat(measure(630_000, true, Optional.empty())).containsExactly(Kind.LAGGING);
+        assertThat(measure(600_000, true, backlog(0, 200))).containsExactly(ShareProblem.LAGGING);
+        assertThat(measure(630_000, true, Optional.empty())).containsExactly(ShareProblem.LAGGING);
         assertThat(measure(660_000, true, backlog(0, 100))).isEmpty();
     }
 
@@ -63,22 +78,45 @@ class ShareProblemTrackerTest {
     void growingLagIsReportedAfterAMinute() {
         assertThat(measure(0, true, backlog(0, 200))).isEmpty();
         assertThat(measure(30_000, true, backlog(0, 300))).isEmpty();
-        assertThat(measure(60_000, true, backlog(0, 400))).containsExactly(Kind.LAGGING);
+        assertThat(measure(60_000, true, backlog(0, 400))).containsExactly(ShareProblem.LAGGING);
     }
 
     @Test
     void newRecordsWithoutMembersAreReportedForADay() {
         assertThat(measure(0, true, backlog(0, 200))).isEmpty();
         assertThat(measure(60_000, false, backlog(0, 200))).isEmpty();
-        assertThat(measure(90_000, false, backlog(0, 201))).containsExactly(Kind.WITHOUT_MEMBERS);
+        assertThat(measure(90_000, false, backlog(0, 201))).containsExactly(ShareProblem.WITHOUT_MEMBERS);
         assertThat(measure(86_400_000, false, backlog(0, 202))).isEmpty();
     }
 
     @Test
     void retentionThatPassesAnIdleGroupIsReportedForAnHour() {
         assertThat(measure(0, false, backlog(100, 100))).isEmpty();
-        assertThat(measure(30_000, false, backlog(101, 101))).containsExactly(Kind.REMOVED);
+        assertThat(measure(30_000, false, backlog(101, 101))).containsExactly(ShareProblem.REMOVED);
         assertThat(measure(3_630_000, false, backlog(101, 101))).isEmpty();
+    }
+
+    /// Samples a partition that is at its limit of locks, and has accepted nothing.
+    private Set<ShareProblem> sample(long nowMs, long discarded, long lastDiscardMs, Failing failing) {
+        var partition =
+                new PartitionState(
+                        "jobs",
+                        new TopicIdPartition(new UUID(1, 1), 0),
+                        0,
+                        100,
+                        new Counts(0, 0, 100, 0, 0),
+                        new Totals(0, 0, 0, discarded, 0),
+                        Limit.LOCKS,
+                        "",
+                        "",
+                        0,
+                        lastDiscardMs,
+                        failing);
+        var member = new Member("m", 1, "", "", "", List.of("jobs"), 100);
+        var group =
+                new ShareGroupSnapshot(
+                        "workers", 1, List.of(member), List.of(partition), new TreeMap<>());
+        return tracker.update(List.of(group), nowMs, nowMs).keySet();
     }
 
     /// Returns the backlog of a group at offset 100, in a log whose records have timestamp 0.
@@ -93,7 +131,7 @@ class ShareProblemTrackerTest {
                         lag > 0 ? OptionalLong.of(0) : OptionalLong.empty()));
     }
 
-    private Set<Kind> measure(long nowMs, boolean hasMember, Optional<Backlog> backlog) {
+    private Set<ShareProblem> measure(long nowMs, boolean hasMember, Optional<Backlog> backlog) {
         var id = new TopicIdPartition(new UUID(1, 1), 0);
         var partition =
                 new PartitionState(
@@ -123,11 +161,11 @@ class ShareProblemTrackerTest {
         return tracker.update(List.of(group), nowMs, nowMs).keySet();
     }
 
-    private Set<Kind> sample(long nowMs, Limit limit, long accepted, long lastRemovalMs) {
+    private Set<ShareProblem> sample(long nowMs, Limit limit, long accepted, long lastRemovalMs) {
         return sample(nowMs, limit, accepted, lastRemovalMs, "");
     }
 
-    private Set<Kind> sample(
+    private Set<ShareProblem> sample(
             long nowMs, Limit limit, long accepted, long lastRemovalMs, String failure) {
         var partition =
                 new PartitionState(

@@ -29,7 +29,28 @@ public record ShareGroupFindings(
         Map<TopicIdPartition, Backlog> backlogs) {
 
     /// A partition's log start offset, and the number of its records that are not finished.
-    public record Backlog(long logStartOffset, long lag) {}
+    ///
+    /// @param expiryWarning see [RetentionOutlook#warning]
+    public record Backlog(long logStartOffset, long lag, Optional<String> expiryWarning) {
+
+        /// Creates a backlog that retention is not near.
+        public Backlog(long logStartOffset, long lag) {
+            this(logStartOffset, lag, Optional.empty());
+        }
+    }
+
+    /// Returns the command line that gives up one record.
+    public static String giveUpCommand(String group, String topic, int partition, long offset) {
+        boolean needsSeparator = topic.startsWith("-") && !group.startsWith("-");
+        return "%s %s %d %d"
+                .formatted(
+                        DisplayText.command(
+                                needsSeparator ? "weir queue give-up --" : "weir queue give-up",
+                                group),
+                        topic,
+                        partition,
+                        offset);
+    }
 
     /// Returns the findings for the group, most important first. The list is never empty.
     public List<Finding> ofGroup() {
@@ -129,6 +150,8 @@ public record ShareGroupFindings(
 
     private List<Finding> obstacles(List<PartitionState> partitions) {
         var findings = new ArrayList<Finding>();
+        recordsFailing(partitions).ifPresent(findings::add);
+        expiring(partitions).ifPresent(findings::add);
         var failing =
                 select(
                         partitions,
@@ -162,6 +185,53 @@ public record ShareGroupFindings(
         return findings;
     }
 
+    private Optional<Finding> recordsFailing(List<PartitionState> partitions) {
+        var failing = select(partitions, each -> each.failing().count() > 0);
+        if (failing.isEmpty()) {
+            return Optional.empty();
+        }
+        var first = failing.getFirst();
+        long offset = first.failing().firstOffset();
+        long records = failing.stream().mapToLong(each -> each.failing().count()).sum();
+        var cause =
+                "deliveries keep failing for %s of %s; the first is offset %d of %s"
+                        .formatted(
+                                DisplayText.records(records),
+                                names(failing),
+                                offset,
+                                names(List.of(first)));
+        var giveUp = giveUpCommand(group.name(), first.topic(), first.id().partition(), offset);
+        return Optional.of(
+                finding(FindingCode.SHARE_RECORDS_FAILING, cause)
+                        .withAdvice(
+                                "the group keeps retrying; fix the handler, set a dead-letter"
+                                        + " topic, or give up the record with: "
+                                        + giveUp)
+                        .withMeasure(Measure.RECORDS, records)
+                        .withMeasure(Measure.OFFSET, offset));
+    }
+
+    private Optional<Finding> expiring(List<PartitionState> partitions) {
+        var atRisk = select(partitions, each -> expiryWarning(each).isPresent());
+        if (atRisk.isEmpty()) {
+            return Optional.empty();
+        }
+        var first = atRisk.getFirst();
+        var cause =
+                "retention will soon remove unfinished records of %s; in %s, %s"
+                        .formatted(
+                                names(atRisk),
+                                names(List.of(first)),
+                                expiryWarning(first).orElseThrow());
+        return Optional.of(
+                finding(FindingCode.GROUP_RECORDS_EXPIRING, cause)
+                        .withAdvice("process them, or raise the topic's retention"));
+    }
+
+    private Optional<String> expiryWarning(PartitionState partition) {
+        return Optional.ofNullable(backlogs.get(partition.id())).flatMap(Backlog::expiryWarning);
+    }
+
     private Finding deadLettersFailing(List<PartitionState> partitions) {
         long records = partitions.stream().mapToLong(each -> each.counts().archiving()).sum();
         var cause =
@@ -189,14 +259,19 @@ public record ShareGroupFindings(
                                     "fix the failing records, or raise"
                                             + " share.partition.max.pending.records");
             case MEMORY ->
-                    paused(partitions, "the coordinator has no more memory for the group's owner")
-                            .withAdvice("delete unused groups, or increase WEIR_HEAP");
+                    paused(partitions, "they have used up their share of the coordinator's memory")
+                            .withAdvice(
+                                    "fix the failing records or the blocked keys, acknowledge"
+                                            + " sooner, or increase WEIR_HEAP");
             case DISK ->
                     paused(partitions, "the disk that stores the group's state is full")
                             .withAdvice("free space on it; until then, the group delivers slowly")
                             .withCommand("weir cluster health");
             case ORDERING_CHANGE ->
-                    paused(partitions, "order per key starts when earlier records are finished");
+                    paused(
+                            partitions,
+                            "order per key was turned on, and the group is reading the keys of its"
+                                    + " unfinished records");
             case NONE -> throw new IllegalArgumentException("no limit is reached");
         };
     }
@@ -252,7 +327,14 @@ public record ShareGroupFindings(
                 FindingCode.SHARE_RECORDS_GIVEN_UP,
                 copied + discarded,
                 "the group has given up %s: %d with a dead letter, and %d without"
-                        .formatted(DisplayText.records(copied + discarded), copied, discarded));
+                                .formatted(
+                                        DisplayText.records(copied + discarded), copied, discarded))
+                .map(
+                        finding ->
+                                discarded > 0 && deadLetterTopic.isEmpty()
+                                        ? finding.withAdvice(
+                                                "set a dead-letter topic to keep such records")
+                                        : finding);
     }
 
     private long sum(ToLongFunction<PartitionState> value) {

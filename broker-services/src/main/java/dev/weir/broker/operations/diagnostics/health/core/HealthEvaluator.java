@@ -109,6 +109,7 @@ public final class HealthEvaluator {
         layout.ifPresent(advice -> findings.addAll(advice.findings()));
         findings.addAll(LossFindings.of(facts.image(), facts.visibility()));
         findings.addAll(retention.findings());
+        findings.addAll(ShareProblemFindings.of(facts));
         findings.addAll(groups.findings());
         findings.sort(MOST_URGENT_FIRST);
     }

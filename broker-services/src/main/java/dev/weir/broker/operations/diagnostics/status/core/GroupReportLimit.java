@@ -24,7 +24,7 @@ public final class GroupReportLimit {
     private static final int OFFSET_BYTES = 112;
     private static final int SUBSCRIPTION_BYTES = 40;
     private static final int OWNER_BYTES = 64;
-    private static final int SHARE_POSITION_BYTES = 72;
+    private static final int SHARE_POSITION_BYTES = 88;
 
     private record Sized(GroupReport group, long bytes) {}
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.operations.diagnostics.status.core;
 
+import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;
 import dev.weir.common.TopicIdPartition;
 
 import java.util.List;
@@ -17,5 +18,17 @@ public record ShareProgress(Map<TopicIdPartition, Position> positions, List<Stri
     ///
     /// @param nextOffset the first offset that the group has not examined
     /// @param unfinishedRecords the number of unfinished records below that offset
-    public record Position(long nextOffset, int unfinishedRecords) {}
+    /// @param failing the unfinished records that keep failing
+    /// @param discardedRecords the records given up without a dead letter since the last reset
+    public record Position(
+            long nextOffset,
+            int unfinishedRecords,
+            ShareGroupSnapshot.Failing failing,
+            long discardedRecords) {
+
+        /// Creates the position of a partition without failing or discarded records.
+        public Position(long nextOffset, int unfinishedRecords) {
+            this(nextOffset, unfinishedRecords, ShareGroupSnapshot.Failing.NONE, 0);
+        }
+    }
 }

@@ -39,6 +39,7 @@ import dev.weir.broker.operations.diagnostics.status.core.NodeReport.ProcessInfo
 import dev.weir.broker.operations.diagnostics.status.core.ShareProgress;
 import dev.weir.broker.service.group.core.CommittedOffset;
 import dev.weir.broker.service.group.core.SkippedRange;
+import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;
 import dev.weir.broker.service.group.wire.GroupDescriptionMessages;
 import dev.weir.broker.service.group.wire.GroupOffsetMessages;
 import dev.weir.common.TopicIdPartition;
@@ -210,7 +211,12 @@ public final class NodeStatusCodec {
             var progress = group.share().map(share -> share.positions().get(id)).orElse(null);
             if (progress != null) {
                 position.setNextOffset(progress.nextOffset())
-                        .setUnfinishedRecords(progress.unfinishedRecords());
+                        .setUnfinishedRecords(progress.unfinishedRecords())
+                        .setDiscardedRecords(progress.discardedRecords());
+                if (progress.failing().count() > 0) {
+                    position.setFailingRecords(progress.failing().count())
+                            .setFirstFailingOffset(progress.failing().firstOffset());
+                }
             }
             message.addPositions(position);
         }
@@ -304,7 +310,14 @@ public final class NodeStatusCodec {
                 positions.put(
                         id(each.getTopicId(), each.getPartition()),
                         new ShareProgress.Position(
-                                each.getNextOffset(), each.getUnfinishedRecords()));
+                                each.getNextOffset(),
+                                each.getUnfinishedRecords(),
+                                each.getFailingRecords() == 0
+                                        ? ShareGroupSnapshot.Failing.NONE
+                                        : new ShareGroupSnapshot.Failing(
+                                                each.getFailingRecords(),
+                                                each.getFirstFailingOffset()),
+                                each.getDiscardedRecords()));
             }
         }
         return new ShareProgress(positions, message.getShareProblemCodesList());
