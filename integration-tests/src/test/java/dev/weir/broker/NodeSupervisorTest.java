@@ -181,6 +181,7 @@ class NodeSupervisorTest {
 
     private void startWithRecords() {
         supervise();
+        cluster.runningIds().forEach(id -> cluster.node(id).awaitReady());
         run("topic create " + TOPIC + " --partitions 2").succeeded();
         write();
     }
