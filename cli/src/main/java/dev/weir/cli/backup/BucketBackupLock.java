@@ -28,6 +28,7 @@ final class BucketBackupLock implements AutoCloseable {
     static final String DIRECTORY = "backup.locks/";
     static final long LEASE_MS = 60_000;
 
+    private static final String ACQUIRE = "lock the backup";
     private static final long RENEWAL_INTERVAL_MS = LEASE_MS / 6;
     private static final Pattern TOKEN = Pattern.compile("\\d{10}-[0-9a-f]{16}(-\\d+)?");
 
@@ -50,11 +51,19 @@ final class BucketBackupLock implements AutoCloseable {
     ///   too, in case an operator has deleted the lock
     /// @throws BackupException if another writer holds the lock
     static BucketBackupLock acquire(
-            ObjectStore store, String location, Clock clock, List<String> fenced) {
-        var earlier = tokens(store, DIRECTORY);
+            ObjectStore store,
+            String location,
+            ClusterRetrier retrier,
+            Clock clock,
+            List<String> fenced) {
+        // Each request is retried on its own, because a second attempt would find the first's lock.
+        var earlier = retrier.call(ACQUIRE, () -> tokens(store, DIRECTORY));
 
         if (!earlier.isEmpty()) {
-            var expiry = ByteBuffer.wrap(store.getRange(DIRECTORY + earlier.last(), 0, Long.BYTES));
+            var key = DIRECTORY + earlier.last();
+            var expiry =
+                    ByteBuffer.wrap(
+                            retrier.call(ACQUIRE, () -> store.getRange(key, 0, Long.BYTES)));
             long remainingMs = expiry.getLong() - clock.wallMs();
             // A much later expiry comes from a wrong clock, and must not block all further runs.
             if (remainingMs > 0 && remainingMs <= 10 * LEASE_MS) {
@@ -64,7 +73,7 @@ final class BucketBackupLock implements AutoCloseable {
             }
         }
         var used = new TreeSet<>(earlier);
-        fenced.forEach(directory -> used.addAll(tokens(store, directory)));
+        fenced.forEach(each -> used.addAll(retrier.call(ACQUIRE, () -> tokens(store, each))));
         long generation = used.isEmpty() ? 1 : Long.parseLong(used.last().substring(0, 10)) + 1;
         var lock =
                 new BucketBackupLock(
@@ -77,9 +86,9 @@ final class BucketBackupLock implements AutoCloseable {
                                 generation,
                                 ThreadLocalRandom.current().nextLong()));
         try {
-            lock.expireAt(clock.wallMs() + LEASE_MS);
-            earlier.forEach(each -> store.delete(DIRECTORY + each));
-        } catch (ObjectStoreException e) {
+            retrier.run(ACQUIRE, () -> lock.expireAt(clock.wallMs() + LEASE_MS));
+            earlier.forEach(each -> retrier.run(ACQUIRE, () -> store.delete(DIRECTORY + each)));
+        } catch (BackupException | ObjectStoreException e) {
             lock.close();
             throw e;
         }

@@ -44,6 +44,8 @@ final class BucketBackupStorage implements BackupStorage {
     private static final Pattern SEGMENT_KEY =
             Pattern.compile(SEGMENTS + "/(" + BackupSegment.FILE_NAME + ")(\\.\\d+-[0-9a-f]{8})?");
     private static final int RANGE_BYTES = 4 << 20;
+    private static final String REMEDY =
+            "correct this and run the command again; completed backups are intact";
 
     private final ObjectStore store;
     private final String location;
@@ -62,9 +64,7 @@ final class BucketBackupStorage implements BackupStorage {
             @Nullable BucketBackupLock lock) {
         this.store = store;
         this.location = location;
-        this.retrier =
-                retrier.withRemedy(
-                        "correct this and run the command again; completed backups are intact");
+        this.retrier = retrier.withRemedy(REMEDY);
         this.lock = lock;
     }
 
@@ -73,17 +73,15 @@ final class BucketBackupStorage implements BackupStorage {
     /// @throws BackupException if it is in use, or holds other objects than a backup
     static BucketBackupStorage openForWriting(
             ObjectStore store, String location, ClusterRetrier retrier, Clock clock) {
-        if (!holdsBackup(store)) {
-            store.forEach(
-                    "",
-                    each -> {
-                        throw BackupException.notEmpty(location, each.key());
-                    });
+        var opening = retrier.withRemedy(REMEDY);
+        if (!opening.callFirst("open the backup", () -> holdsBackup(store))) {
+            opening.run("open the backup", () -> requireEmpty(store, location));
         }
         var lock =
                 BucketBackupLock.acquire(
                         store,
                         location,
+                        opening,
                         clock,
                         VERSIONED.stream().map(BucketBackupStorage::versionsOf).toList());
         try {
@@ -105,13 +103,20 @@ final class BucketBackupStorage implements BackupStorage {
     static BucketBackupStorage openForReading(
             ObjectStore store, String location, ClusterRetrier retrier) {
         var storage = new BucketBackupStorage(store, location, retrier, null);
-        if (holdsBackup(store)) {
+        if (storage.retrier.callFirst("open the backup", () -> holdsBackup(store))) {
             storage.index("");
         }
         return storage;
     }
 
-    /// Is not retried, so that a misspelled bucket or endpoint fails at once.
+    private static void requireEmpty(ObjectStore store, String location) {
+        store.forEach(
+                "",
+                each -> {
+                    throw BackupException.notEmpty(location, each.key());
+                });
+    }
+
     private static boolean holdsBackup(ObjectStore store) {
         if (Stream.of(BucketBackupLock.DIRECTORY, versionsOf(MANIFEST))
                 .anyMatch(each -> !store.list(each, Optional.empty()).objects().isEmpty())) {

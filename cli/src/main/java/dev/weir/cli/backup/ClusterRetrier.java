@@ -3,6 +3,7 @@ package dev.weir.cli.backup;
 
 import dev.weir.cli.copy.CopyErrors;
 import dev.weir.client.ClientException;
+import dev.weir.common.config.ConfigUnit;
 import dev.weir.remote.store.ObjectStoreException;
 
 import java.time.Duration;
@@ -48,6 +49,25 @@ final class ClusterRetrier {
     /// @throws BackupException after a permanent error or the timeout
     <T> T call(String operation, Supplier<T> attempt) {
         return call(operation, () -> 0, attempt);
+    }
+
+    /// Like [#call(String, Supplier)], for the first request to a bucket. If the bucket does not
+    /// exist, its name is probably misspelled, so the request fails at once. Any other failure is
+    /// reported before the retries, because no progress line shows it yet.
+    <T> T callFirst(String operation, Supplier<T> attempt) {
+        try {
+            return attempt.get();
+        } catch (ObjectStoreException.Unavailable e) {
+            if (e.isStoreMissing()) {
+                throw e;
+            }
+            listener.onWarning(
+                    "%s; retrying for %s"
+                            .formatted(
+                                    e.getMessage(),
+                                    ConfigUnit.MILLISECONDS.format(timeout.toMillis())));
+            return call(operation, attempt);
+        }
     }
 
     /// Like [#call(String, Supplier)], for an operation without a result.

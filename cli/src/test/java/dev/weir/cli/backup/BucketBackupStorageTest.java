@@ -13,6 +13,7 @@ import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.remote.store.InMemoryObjectStore;
 import dev.weir.remote.store.ObjectStoreException;
+import dev.weir.remote.store.StoreLocation;
 import dev.weir.time.Clock;
 
 import org.junit.jupiter.api.Test;
@@ -147,6 +148,49 @@ class BucketBackupStorageTest {
                 return;
             }
         }
+    }
+
+    @Test
+    void runSurvivesAnOutageFromAnyRequestOn() {
+        var retrier =
+                new ClusterRetrier(
+                        Duration.ofMinutes(1),
+                        new BackupProgressPrinter(new PrintWriter(new StringWriter())));
+        var remaining = new AtomicInteger(-1);
+        for (int allowed = 0; remaining.get() < 0; allowed++) {
+            store.setAvailable(true);
+            store.objects().clear();
+            run();
+            remaining.set(allowed);
+            store.beforeRequest(
+                    (operation, key) -> {
+                        if (remaining.getAndDecrement() == 0) {
+                            throw new ObjectStoreException.Unavailable(operation, key, "down");
+                        }
+                    });
+
+            try (var directory =
+                    new BackupDirectory(
+                            BucketBackupStorage.openForWriting(
+                                    store, "s3://b/p", retrier, clock))) {
+                directory.commit(append(directory));
+            }
+
+            store.setAvailable(true);
+            assertThat(offsets()).containsExactly(0L, 1L);
+        }
+    }
+
+    @Test
+    void missingStoreIsNotRetried(@TempDir Path root) {
+        var missing = new StoreLocation.Directory(root.resolve("misspelled")).open();
+        var retrier =
+                new ClusterRetrier(
+                        Duration.ofDays(1),
+                        new BackupProgressPrinter(new PrintWriter(new StringWriter())));
+
+        assertThatThrownBy(() -> BucketBackupStorage.openForReading(missing, "file:///b", retrier))
+                .hasMessageContaining("does not exist");
     }
 
     /// restic 3219 and 4374.

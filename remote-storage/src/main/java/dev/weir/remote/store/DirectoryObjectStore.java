@@ -308,7 +308,8 @@ final class DirectoryObjectStore implements ObjectStore {
                     operation,
                     root.toString(),
                     "the directory does not exist or is not accessible. Check that its volume is"
-                            + " mounted");
+                            + " mounted",
+                    true);
         }
     }
 

@@ -54,8 +54,20 @@ public abstract sealed class ObjectStoreException extends RuntimeException
 
     /// Any other failure, such as a timeout, throttling or a missing bucket. A retry may succeed.
     public static final class Unavailable extends ObjectStoreException {
+        private final boolean isStoreMissing;
+
         public Unavailable(StoreOperation operation, String url, String reason) {
+            this(operation, url, reason, false);
+        }
+
+        Unavailable(StoreOperation operation, String url, String reason, boolean isStoreMissing) {
             super(operation, url, reason);
+            this.isStoreMissing = isStoreMissing;
+        }
+
+        /// Returns whether the bucket or the root directory does not exist.
+        public boolean isStoreMissing() {
+            return isStoreMissing;
         }
     }
 }

@@ -105,7 +105,8 @@ final class S3Errors {
                         reason
                                 + ". The credentials must be valid and have the permission "
                                 + operation.permission())
-                : new ObjectStoreException.Unavailable(operation, url, reason + advice);
+                : new ObjectStoreException.Unavailable(
+                        operation, url, reason + advice, code.equals("NoSuchBucket"));
     }
 
     private static String code(AwsServiceException response) {
