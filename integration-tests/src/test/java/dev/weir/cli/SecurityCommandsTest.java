@@ -244,7 +244,10 @@ class SecurityCommandsTest {
                 1,
                 "cannot read the ACLs and quotas",
                 "--skip-security");
-        var partial = as(frank, "backup create " + backup + " --skip-security");
+        var restricted = "backup create " + backup + " --skip-security";
+        assertFails(
+                as(frank, restricted), 1, "frank may not describe every topic", "is incomplete");
+        var partial = as(frank, restricted + " --topic payments");
         assertThat(partial.succeeded()).contains("ACLs and quotas: not included");
         assertThat(partial.err()).contains("only the topics and groups that it may describe");
         admin("backup create " + backup).succeeded();
@@ -274,8 +277,8 @@ class SecurityCommandsTest {
             run(target, "acl deny * --operation all --topic payments").succeeded();
             assertFails(
                     run(target, "backup create " + directory.resolve("open")),
-                    0,
-                    "an ACL hides 'payments' from this client");
+                    1,
+                    "an ACL hides the topic 'payments' from this client");
         }
     }
 }

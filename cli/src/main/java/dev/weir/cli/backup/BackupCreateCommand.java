@@ -2,7 +2,6 @@
 package dev.weir.cli.backup;
 
 import dev.weir.cli.backup.core.BackupShortfall;
-import dev.weir.cli.backup.core.TopicBackup;
 import dev.weir.cli.command.ClientCommand;
 import dev.weir.client.WeirClient;
 import dev.weir.common.config.ConfigUnit;
@@ -22,11 +21,12 @@ import java.util.Set;
                     + " record at its offset, the consumer groups' offsets and configuration, the"
                     + " schemas, and the ACLs and quotas. It does not back up passwords.",
             "If the directory holds a backup of this cluster, only new records are added, and"
-                + " records that the cluster has deleted are dropped. The command can be stopped or"
-                + " killed at any time: the previous backup stays intact, and the next run"
-                + " resumes.",
-            "If a partition is offline or corrupt, the command saves everything else, records what"
-                    + " is missing, and exits with 1."
+                    + " expired ones are dropped. Records that delete-records or a shortened"
+                    + " retention removed are kept for 7 days, as the version TOPIC@removed. The"
+                    + " command can be stopped or killed at any time: the previous backup stays"
+                    + " intact, and the next run resumes.",
+            "If a partition is offline or corrupt, or ACLs may hide topics from the user, the"
+                    + " command saves everything else, records what is missing, and exits with 1."
         },
         footer = {
             "",
@@ -44,23 +44,24 @@ final class BackupCreateCommand extends ClientCommand {
             names = "--prune",
             description =
                     "Remove the former versions of the selected topics that an earlier run found"
-                            + " deleted. Versions with records that the cluster has lost are kept.")
+                            + " deleted. Versions with lost or removed records are kept.")
     private boolean prunes;
 
     @Option(
             names = "--discard",
             paramLabel = "VERSION",
             description =
-                    "Remove a former version, such as orders@3, or a topic that this run does not"
-                            + " select. The backup may have the only copy of its records. May be"
-                            + " repeated.")
+                    "Remove a former version, such as orders@3 or orders@removed, or a topic that"
+                            + " this run does not select. The backup may have the only copy of its"
+                            + " records. May be repeated.")
     private List<String> discarded = List.of();
 
     @Option(
             names = "--skip-tiered-records",
             description =
                     "Do not copy the records of tiered topics. A restore takes those that are"
-                            + " uploaded from the cluster's bucket.")
+                            + " uploaded from the cluster's bucket, so the backup does not keep"
+                            + " records that are deleted from these topics.")
     private boolean skipsTieredRecords;
 
     @Override
@@ -87,7 +88,7 @@ final class BackupCreateCommand extends ClientCommand {
         }
         var manifest = result.manifest();
         long topics = manifest.topics().stream().filter(each -> !each.isFormer()).count();
-        long sizeBytes = manifest.topics().stream().mapToLong(TopicBackup::sizeBytes).sum();
+        long sizeBytes = manifest.sizeBytes();
         if (isJsonOutput()) {
             out().println(
                             BackupShortfallText.addTo(

@@ -8,8 +8,8 @@ import dev.weir.cli.backup.core.BackupManifest;
 import dev.weir.cli.backup.core.FormerVersion;
 import dev.weir.cli.backup.core.GroupOffsetSelector;
 import dev.weir.cli.backup.core.GroupOffsetSelector.Reading;
+import dev.weir.cli.backup.core.Omissions;
 import dev.weir.cli.backup.core.PartitionBackup;
-import dev.weir.cli.backup.core.SecurityBackup;
 import dev.weir.cli.backup.core.TopicBackup;
 import dev.weir.cli.copy.CommittedOffset;
 import dev.weir.cli.copy.TopicFilter;
@@ -72,6 +72,7 @@ public final class BackupCreator {
 
     private final TopicDeletionCheck deletions;
     private final PartitionCopier copier;
+    private final TransactionSplitCheck splits = new TransactionSplitCheck();
 
     /// The selected topics, by ID.
     private final Map<String, TopicCopy> copies = new HashMap<>();
@@ -165,19 +166,26 @@ public final class BackupCreator {
                 source.requireDescent(
                         resumed.position() == null ? previous.position() : resumed.position());
         requireDiscardable(previous, options);
-        var security = readSecurity(options.skipsSecurity());
+        var securityCopier = new SecurityCopier(admin, retrier);
+        var security = options.skipsSecurity() ? previous.security() : securityCopier.read();
+        var visibility = securityCopier.visibility();
+        var hidden = checkVisibility(visibility, options.filter());
         // A topic that is created while the offsets are read may already have their output.
         var listedBefore = listTopics();
         var groups = new GroupOffsetReader(admin, retrier, listener);
         groups.read(previous);
         var listed = listTopics();
         var unfinished = withGroupsOf(previous, resumed);
-        var tiered = new TieredTopicReferences(admin, retrier, listener, options);
-        createTasks(select(listed, options.filter(), previous), previous, unfinished, tiered);
+        var tiered = new TieredTopicReferences(admin, retrier, listener, options, visibility);
+        var selected = select(listed, options.filter(), previous, visibility);
+        createTasks(selected, previous, unfinished, tiered);
         var groupConfigs = readGroupConfigs();
         position = source.requireDescent(position);
         directory.begin(previous, resumed.withPosition(position));
         copy(unfinished);
+        boolean mayContinue =
+                splits.hasCopiedTransactions()
+                        && (hasGaps(progress()) || copier.mayContinueTransactions(tasks()));
         var schemas =
                 options.skipsSchemas()
                         ? SchemaCopier.keep(previous, null)
@@ -186,25 +194,27 @@ public final class BackupCreator {
         position = source.requireDescent(position);
 
         var selection = selectOffsets(previous, options, groups.result(listedBefore, listed));
-        for (var topic : progress()) {
-            if (groups.isBeingRestored(topic.name())) {
-                listener.onWarning(
-                        "topic %s is being restored, so its records and configuration are incomplete"
-                                .formatted(topic.name()));
-            }
-        }
+        // The rest of a transaction may also be in a topic that this run has not brought up to date.
+        boolean mayBeElsewhere =
+                (splits.hasCopiedTransactions() || previous.maySplitTransactions())
+                        && (hasGaps(selection.topics())
+                                || selection.topics().stream()
+                                        .anyMatch(each -> each.run() != resumed.run()));
         var result =
                 new BackupManifest(
                         clusterId,
                         resumed.run(),
                         startedAtMs,
-                        selection.topics(),
+                        selection.topics().stream()
+                                .map(each -> markIfBeingRestored(each, groups))
+                                .toList(),
                         groupConfigs,
-                        security == null ? previous.security() : security,
+                        security,
                         selection.held(),
                         position,
                         schemas,
-                        tiered.source(previous));
+                        tiered.source(previous),
+                        new Omissions(hidden, mayContinue || mayBeElsewhere));
         var uncommitted = new ArrayList<>(diverged(unfinished));
         unfinished.currentTopics().stream()
                 .filter(each -> options.filter().test(each.name()) && isDeleted(each))
@@ -215,8 +225,27 @@ public final class BackupCreator {
                         listener,
                         this::isDeleted,
                         name -> options.prunes() && options.filter().test(name),
-                        options.discarded());
-        return new Result(pruner.commit(previous, uncommitted, result), copiedBytes());
+                        options.discarded(),
+                        System.currentTimeMillis());
+        return new Result(
+                pruner.commit(previous, uncommitted, unfinished.currentTopics(), result),
+                copiedBytes());
+    }
+
+    private static boolean hasGaps(List<TopicBackup> topics) {
+        return topics.stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .anyMatch(each -> !each.missingRanges().isEmpty());
+    }
+
+    /// A topic that is being restored has only some of its records, and a temporary configuration.
+    private TopicBackup markIfBeingRestored(TopicBackup topic, GroupOffsetReader groups) {
+        if (!copies.containsKey(topic.id()) || !groups.isBeingRestored(topic.name())) {
+            return topic;
+        }
+        var detail = "a restore of the topic is unfinished; finish it, or delete the topic";
+        return topic.withPartitions(
+                topic.partitions().stream().map(each -> each.unavailable(detail)).toList());
     }
 
     private static void requireDiscardable(BackupManifest previous, CreateOptions options) {
@@ -337,16 +366,16 @@ public final class BackupCreator {
         return byTopic;
     }
 
-    private @Nullable SecurityBackup readSecurity(boolean isSkipped) {
-        var copier = new SecurityCopier(admin, retrier);
-        var security = isSkipped ? null : copier.read();
-        copier.restriction()
-                .ifPresent(
-                        cause ->
-                                listener.onWarning(
-                                        "%s: the backup has only the topics and groups that it may describe, and likewise for schemas"
-                                                .formatted(cause)));
-        return security;
+    /// Returns why the run may leave out something that it was asked to back up, or null.
+    private @Nullable String checkVisibility(CallerVisibility visibility, TopicFilter filter) {
+        var hidden = visibility.hiddenFrom(filter);
+        var restriction = visibility.restriction();
+        if (hidden.isEmpty() && restriction.isPresent()) {
+            listener.onWarning(
+                    "%s: the backup has only the topics and groups that it may describe, and likewise for schemas"
+                            .formatted(restriction.get()));
+        }
+        return hidden.orElse(null);
     }
 
     private List<TopicListing> listTopics() {
@@ -354,7 +383,10 @@ public final class BackupCreator {
     }
 
     private List<TopicListing> select(
-            List<TopicListing> all, TopicFilter filter, BackupManifest previous) {
+            List<TopicListing> all,
+            TopicFilter filter,
+            BackupManifest previous,
+            CallerVisibility visibility) {
         var known =
                 Stream.concat(
                                 all.stream().map(TopicListing::getName),
@@ -366,7 +398,10 @@ public final class BackupCreator {
                     "there is no topic %s: 'weir topic list' lists the topics"
                             .formatted(unmatched.get()));
         }
-        filter.exclusionWarnings(known).forEach(listener::onWarning);
+        // An excluded topic may be a hidden one.
+        if (visibility.restriction().isEmpty()) {
+            filter.exclusionWarnings(known).forEach(listener::onWarning);
+        }
         return all.stream().filter(each -> filter.test(each.getName())).toList();
     }
 
@@ -378,6 +413,11 @@ public final class BackupCreator {
         var committed = previous.latestById();
         var latest = new HashMap<>(committed);
         resumed.currentTopics().forEach(each -> latest.put(each.id(), each));
+        var purgedIds =
+                previous.topics().stream()
+                        .filter(TopicBackup::isRemoved)
+                        .map(TopicBackup::id)
+                        .collect(Collectors.toSet());
         for (var listing : listings) {
             var earlier = latest.get(AdminResults.hex(listing.getId()));
             var partitions = partitions(earlier, listing.getPartitions());
@@ -392,7 +432,8 @@ public final class BackupCreator {
                                 earlier == null ? topic : earlier.withPartitions(partitions),
                                 partitions(
                                         committed.get(AdminResults.hex(listing.getId())),
-                                        listing.getPartitions()));
+                                        listing.getPartitions()),
+                                purgedIds.contains(topic.id()));
                     };
             retrier.run(
                     "describe topic " + listing.getName(), () -> unlessDeleted(listing, addTopic));
@@ -410,7 +451,11 @@ public final class BackupCreator {
                 .toList();
     }
 
-    private void addTasks(TopicBackup topic, TopicBackup earlier, List<PartitionBackup> committed) {
+    private void addTasks(
+            TopicBackup topic,
+            TopicBackup earlier,
+            List<PartitionBackup> committed,
+            boolean isPurged) {
         var oversized = oversizedPartitions(topic);
         var added = new ArrayList<PartitionBackupTask>();
         for (int i = 0; i < topic.partitions().size(); i++) {
@@ -422,7 +467,9 @@ public final class BackupCreator {
                             topic,
                             i,
                             committed.get(i),
-                            oversized.contains(i)));
+                            oversized.contains(i),
+                            isPurged,
+                            splits));
         }
         copies.put(topic.id(), new TopicCopy(earlier, added));
     }

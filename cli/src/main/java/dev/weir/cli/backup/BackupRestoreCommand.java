@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.backup;
 
+import dev.weir.cli.argument.TimestampParser;
+import dev.weir.cli.backup.RestoreOptions.Expiry;
 import dev.weir.cli.command.ClientCommand;
 import dev.weir.cli.command.CommandFailedException;
 import dev.weir.cli.output.JsonBuilder;
@@ -20,6 +22,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /// The `weir backup restore` command, which writes a backup into a cluster.
@@ -40,7 +43,7 @@ import java.util.TreeMap;
             "Examples:",
             "  weir backup restore /backups/weir --bootstrap new-1:9400 --dry-run",
             "  weir backup restore /backups/weir --bootstrap new-1:9400",
-            "  weir backup restore /backups/weir --replication-factor 1 --config retention.ms=-1",
+            "  weir backup restore /backups/weir --replication-factor 1 --keep-expired",
             "  weir backup restore /backups/weir --topic orders@3     a deleted topic, as of run 3",
             "  weir backup restore /backups/weir --topic orders@3 --as orders-lost",
             "  weir backup restore /backups/weir --allow-incomplete",
@@ -78,12 +81,41 @@ final class BackupRestoreCommand extends ClientCommand {
     private boolean allowsIncomplete;
 
     @Option(
+            names = "--keep-expired",
+            description =
+                    "Turn off the retention of each topic in which it would delete restored records."
+                            + " Without this option or --allow-expiry, such a restore does not"
+                            + " start.")
+    private boolean keepsExpired;
+
+    @Option(
+            names = "--allow-expiry",
+            description = "Let each topic's retention delete restored records that are beyond it.")
+    private boolean allowsExpiry;
+
+    @Option(
+            names = "--restore-grants",
+            description =
+                    "Add the backup's grants to the original cluster or to one that has ACLs, even"
+                            + " if they were revoked there.")
+    private boolean restoresGrants;
+
+    @Option(
             names = "--as",
             paramLabel = "NAME",
             description =
                     "Restore the topic that --topic selects under this name, without its group"
                             + " offsets.")
     private @Nullable String newName;
+
+    @Option(
+            names = "--as-of",
+            paramLabel = "T",
+            description =
+                    "If LOCATION is a remote.storage.url, restore the records that were uploaded at"
+                            + " time T, even if they were deleted since: "
+                            + TimestampParser.SYNTAX_HELP)
+    private @Nullable String asOf;
 
     @Option(
             names = "--settings-of",
@@ -110,9 +142,16 @@ final class BackupRestoreCommand extends ClientCommand {
                         options.skipsSecurity(),
                         options.skipsSchemas(),
                         allowsIncomplete,
+                        expiry(),
+                        restoresGrants,
                         Optional.ofNullable(newName),
                         settingsRun == null ? OptionalInt.empty() : OptionalInt.of(settingsRun),
                         options.location().bucket(),
+                        asOf == null
+                                ? OptionalLong.empty()
+                                : OptionalLong.of(
+                                        TimestampParser.parse(
+                                                "--as-of", asOf, System.currentTimeMillis())),
                         tieredFrom.location(options.location()),
                         options.location().service());
         RestorePlan plan;
@@ -133,6 +172,17 @@ final class BackupRestoreCommand extends ClientCommand {
             tiered = restorer.tieredPartitions();
         }
         printResult(plan, tiered, writtenBytes);
+    }
+
+    private Expiry expiry() {
+        if (keepsExpired && allowsExpiry) {
+            throw new CommandFailedException(
+                    "--keep-expired and --allow-expiry contradict each other: specify only one");
+        }
+        if (keepsExpired) {
+            return Expiry.KEEP;
+        }
+        return allowsExpiry ? Expiry.ALLOW : Expiry.UNDECIDED;
     }
 
     private void useClusterEndpoint(WeirClient client) {
@@ -179,9 +229,11 @@ final class BackupRestoreCommand extends ClientCommand {
             out().println(
                             "%s (topics: %d, groups: %d, records: %,d)"
                                     .formatted(
-                                            plan.shortfall().isIncomplete()
-                                                    ? "restored an incomplete backup"
-                                                    : "restore complete",
+                                            switch (plan.shortfall().status()) {
+                                                case "complete" -> "restore complete";
+                                                case "behind" -> "restored a backup that is behind";
+                                                default -> "restored an incomplete backup";
+                                            },
                                             plan.topics().size(),
                                             plan.groups().size(),
                                             plan.topics().stream()

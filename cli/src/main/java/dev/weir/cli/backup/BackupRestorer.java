@@ -3,6 +3,7 @@ package dev.weir.cli.backup;
 
 import dev.weir.api.v1.ConfigEntry;
 import dev.weir.api.v1.ConfigSource;
+import dev.weir.cli.backup.RestoreOptions.Expiry;
 import dev.weir.cli.backup.RestorePlan.Action;
 import dev.weir.cli.backup.core.TopicBackup;
 import dev.weir.cli.copy.CommittedOffset;
@@ -19,6 +20,7 @@ import dev.weir.client.NewTopic;
 import dev.weir.client.TopicChange;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
+import dev.weir.common.config.ConfigKeys;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -33,9 +35,9 @@ import java.util.stream.Collectors;
 
 /// One run of `weir backup restore`, which writes a backup into a cluster.
 ///
-/// It creates the topics with a temporary configuration for the duration of the copy. It then
-/// writes the records, commits the consumer groups' offsets, and gives the topics their final
-/// configuration.
+/// It adds the ACLs that deny, and creates the topics with a temporary configuration for the duration
+/// of the copy. It then writes the records, commits the consumer groups' offsets, gives the topics
+/// their final configuration, and adds the remaining ACLs and the quotas.
 ///
 /// A run can be killed at any time and repeated, because every step is idempotent and the progress
 /// is stored in the target cluster ([RestoreMarkers]). Not thread-safe.
@@ -88,6 +90,8 @@ public final class BackupRestorer implements AutoCloseable {
     /// @return the size of the batches that this run wrote, in bytes
     /// @throws BackupException if the restore fails; another run resumes it
     public long restore(RestorePlan plan) {
+        var security = new SecurityCopier(admin, retrier);
+        security.writeRestrictions(plan.security()).forEach(listener::onWarning);
         tiered.prepare();
         // The schemas come first, so that no restored record has an id of another schema.
         new SchemaCopier(client, directory, retrier).restore(plan.schemas(), listener);
@@ -111,12 +115,17 @@ public final class BackupRestorer implements AutoCloseable {
                 "mark the records as restored",
                 () -> markers.write(backups, RestoreMarkers.Stage.COPIED));
         plan.groupConfigs().forEach(this::configureGroup);
+        var unlimited = new ArrayList<String>();
         for (var topic : plan.topics()) {
-            listener.onProgress("configuring topic " + topic.backup().name());
-            retrier.run("configure topic " + topic.backup().name(), () -> finish(topic));
+            var name = topic.backup().name();
+            listener.onProgress("configuring topic " + name);
+            if (!retrier.call("configure topic " + name, () -> finish(topic))) {
+                unlimited.add(name);
+            }
         }
         // Any earlier, the quotas would slow down the restore itself.
-        new SecurityCopier(admin, retrier).write(plan.security()).forEach(listener::onWarning);
+        security.writeRemainder(plan.security()).forEach(listener::onWarning);
+        reportUnlimited(unlimited);
         var error = missingGroups.error();
         if (error.isPresent()) {
             // The markers stay, so that another run accepts the topics and adds the groups.
@@ -309,8 +318,27 @@ public final class BackupRestorer implements AutoCloseable {
         }
     }
 
+    /// Reports the topics whose records have reached the end of their retention since the plan.
+    private void reportUnlimited(List<String> topics) {
+        if (topics.isEmpty()) {
+            return;
+        }
+        var cause =
+                "records expired during the restore, so retention is still off for %s"
+                        .formatted(String.join(", ", topics));
+        if (options.expiry() == Expiry.UNDECIDED) {
+            // The markers stay, so that another run accepts the topics and configures them.
+            throw new BackupException(
+                    "%s: run the command again, and %s"
+                            .formatted(cause, RestoreRetentionCheck.REMEDY));
+        }
+        listener.onWarning(cause + ": set a limit later with 'weir topic alter'");
+    }
+
     /// Replaces the temporary configuration by the real one.
-    private void finish(RestorePlan.Topic topic) {
+    ///
+    /// @return false if retention was left off, because it would delete restored records unasked
+    private boolean finish(RestorePlan.Topic topic) {
         var name = topic.backup().name();
         // The temporary keys are named explicitly, because the node that describes the topic may
         // lag.
@@ -319,17 +347,26 @@ public final class BackupRestorer implements AutoCloseable {
                 .filter(each -> each.getSource() == ConfigSource.CONFIG_SOURCE_TOPIC)
                 .map(ConfigEntry::getName)
                 .forEach(removed::add);
-        removed.removeAll(topic.configs().keySet());
-        var altered =
-                admin.alterTopic(
-                        name,
-                        new TopicChange(0, topic.configs(), List.copyOf(removed)),
-                        AlterMode.ALLOW_DELETION);
-        long expired = altered.getDeletionPlan().getTotal().getRecords();
-        if (expired > 0) {
-            listener.onWarning(
-                    "retention is about to delete %,d restored records of topic %s: to keep them, delete the topic and restore it with --config retention.ms=-1 --config retention.bytes=-1"
-                            .formatted(expired, name));
+        var change = change(topic.configs(), removed);
+        boolean isKept = options.expiry() != Expiry.ALLOW && deletesRecords(name, change);
+        if (isKept) {
+            var configs = new TreeMap<>(topic.configs());
+            configs.put(ConfigKeys.RETENTION_MS.name(), "-1");
+            configs.put(ConfigKeys.RETENTION_BYTES.name(), "-1");
+            change = change(configs, removed);
         }
+        // Turning compaction on again needs this mode too.
+        var _ = admin.alterTopic(name, change, AlterMode.ALLOW_DELETION);
+        return !isKept;
+    }
+
+    private static TopicChange change(Map<String, String> configs, Set<String> oldKeys) {
+        return new TopicChange(
+                0, configs, oldKeys.stream().filter(key -> !configs.containsKey(key)).toList());
+    }
+
+    private boolean deletesRecords(String topic, TopicChange change) {
+        var plan = admin.alterTopic(topic, change, AlterMode.VALIDATE_ONLY).getDeletionPlan();
+        return plan.getTotal().getRecords() > 0;
     }
 }

@@ -4,6 +4,8 @@ package dev.weir.cli.backup;
 import dev.weir.cli.backup.core.BackupSegment;
 import dev.weir.record.RecordBatch;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.ThreadLocalRandom;
@@ -21,6 +23,7 @@ final class BackupSegmentWriter implements AutoCloseable {
     private long sizeBytes;
     private long endOffset;
     private int checksum;
+    private @Nullable Long newestTimestampMs;
 
     private BackupSegmentWriter(
             BackupDirectory directory, BackupStorage.SegmentOutput output, BackupSegment segment) {
@@ -31,6 +34,7 @@ final class BackupSegmentWriter implements AutoCloseable {
         this.sizeBytes = segment.sizeBytes();
         this.endOffset = segment.endOffset();
         this.checksum = segment.checksum();
+        this.newestTimestampMs = segment.newestTimestampMs();
     }
 
     /// Creates a segment. The random part of its name keeps it apart from the files of an earlier
@@ -49,7 +53,8 @@ final class BackupSegmentWriter implements AutoCloseable {
             return new BackupSegmentWriter(
                     directory,
                     directory.createSegment(file),
-                    new BackupSegment(file, 0, baseOffset, SegmentChecksum.INITIAL));
+                    new BackupSegment(
+                            file, 0, baseOffset, SegmentChecksum.INITIAL, Long.MIN_VALUE));
         } catch (IOException e) {
             throw BackupException.cannotWrite(path, e);
         }
@@ -81,6 +86,9 @@ final class BackupSegmentWriter implements AutoCloseable {
         sizeBytes += batch.sizeBytes();
         endOffset = batch.nextOffset();
         checksum = SegmentChecksum.extend(checksum, batch);
+        if (newestTimestampMs != null && BackupSegment.hasRecords(batch)) {
+            newestTimestampMs = Math.max(newestTimestampMs, BackupSegment.timestampMs(batch));
+        }
     }
 
     boolean isFull() {
@@ -93,7 +101,9 @@ final class BackupSegmentWriter implements AutoCloseable {
 
     /// Makes the appended batches durable, and returns the segment that includes them.
     BackupSegment flush() {
-        var segment = new BackupSegment(flushed.file(), sizeBytes, endOffset, checksum);
+        var segment =
+                new BackupSegment(
+                        flushed.file(), sizeBytes, endOffset, checksum, newestTimestampMs);
         try {
             drain();
             output.flush(segment);

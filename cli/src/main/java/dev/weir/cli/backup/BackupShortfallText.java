@@ -10,13 +10,15 @@ import dev.weir.cli.output.JsonBuilder;
 final class BackupShortfallText {
     private BackupShortfallText() {}
 
-    /// Adds the fields `status`, `schemaFailure`, `staleSchemas`, `missing` and `heldOffsets` to
-    /// `json`, and returns it.
+    /// Adds the fields `status`, `schemaFailure`, `staleSchemas`, `hidden`, `maySplitTransactions`,
+    /// `missing` and `heldOffsets` to `json`, and returns it.
     static JsonBuilder addTo(JsonBuilder json, BackupShortfall shortfall) {
         var held = shortfall.heldOffsets();
         return json.put("status", shortfall.status())
                 .put("schemaFailure", shortfall.schemaFailure())
                 .put("staleSchemas", shortfall.hasStaleSchemas())
+                .put("hidden", shortfall.hidden())
+                .put("maySplitTransactions", shortfall.maySplitTransactions())
                 .put(
                         "missing",
                         shortfall.missing().stream().map(BackupShortfallText::json).toList())

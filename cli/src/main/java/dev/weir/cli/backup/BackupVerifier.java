@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.backup;
 
+import dev.weir.cli.backup.core.BackupSegment;
 import dev.weir.cli.backup.core.PartitionBackup;
 import dev.weir.cli.backup.core.TopicBackup;
 import dev.weir.record.RecordBatch;
@@ -53,7 +54,7 @@ public final class BackupVerifier {
                         topic ->
                                 results.getOrDefault(
                                         topic.label(),
-                                        new VerifiedTopic(topic, 0, 0, 0, Long.MAX_VALUE)))
+                                        new VerifiedTopic(topic, 0, 0, 0, 0, Long.MAX_VALUE)))
                 .toList();
     }
 
@@ -66,23 +67,19 @@ public final class BackupVerifier {
         try (var reader = new BackupBatchReader(directory, part.partition.segments())) {
             for (var batch = reader.next(); batch != null; batch = reader.next()) {
                 readBytes.addAndGet(batch.sizeBytes());
-                if (batch.nextOffset() > startOffset
-                        && batch.recordCount() > 0
-                        && !batch.isControl()) {
+                if (batch.nextOffset() > startOffset && BackupSegment.hasRecords(batch)) {
                     records += countFrom(batch, startOffset);
                     retainedBytes += batch.sizeBytes();
                     maxBatchBytes = Math.max(maxBatchBytes, batch.sizeBytes());
-                    oldestMs =
-                            batch.maxTimestampMs() < 0
-                                    ? oldestMs
-                                    : Math.min(oldestMs, batch.maxTimestampMs());
+                    oldestMs = Math.min(oldestMs, BackupSegment.timestampMs(batch));
                 }
             }
         } catch (BackupException e) {
             throw new BackupException(
                     "topic %s: %s".formatted(part.topic.label(), e.getMessage()), e);
         }
-        return new VerifiedTopic(part.topic, records, retainedBytes, maxBatchBytes, oldestMs);
+        return new VerifiedTopic(
+                part.topic, records, retainedBytes, retainedBytes, maxBatchBytes, oldestMs);
     }
 
     /// Counts a batch's records from an offset on. The result is an upper bound if the offset lies

@@ -87,7 +87,9 @@ final class BackupVerifyCommand implements Callable<Integer> {
             if (manifest.topics().stream().anyMatch(TopicBackup::isTiered)) {
                 progress.onWarning(
                         "the objects of tiered topics were checked for their presence and size, but"
-                                + " their records were not read");
+                                + " their records were not read; records that are deleted from these"
+                                + " topics stay only in the cluster's bucket, for"
+                                + " remote.log.delete.delay.ms");
             }
         }
         var out = spec.commandLine().getOut();
@@ -144,6 +146,10 @@ final class BackupVerifyCommand implements Callable<Integer> {
                                 out.println(
                                         each.label()
                                                 + " has records that the cluster may have lost"));
+        topics.stream()
+                .map(VerifiedTopic::topic)
+                .filter(TopicBackup::isRemoved)
+                .forEach(each -> out.println(RemovedRecordsText.describe(each)));
         if (!settingsRuns.isEmpty()) {
             out.println("runs with former ACLs, quotas or groups: " + settingsRuns);
         }
@@ -173,6 +179,8 @@ final class BackupVerifyCommand implements Callable<Integer> {
                 .put("name", topic.label())
                 .put("former", topic.isFormer())
                 .put("diverged", topic.isDiverged())
+                .put("keptUntilMs", topic.isRemoved() ? topic.keptUntilMs() : null)
+                .put("uncopiedOffsets", topic.isRemoved() ? topic.uncopiedOffsets() : null)
                 .put("tiered", topic.isTiered())
                 .put("capturedAtMs", topic.capturedAtMs())
                 .put("replicationFactor", topic.replicationFactor())

@@ -19,7 +19,11 @@ final class ManifestCodec {
     private static final String KIND = "BKUP";
 
     /// The format version of the whole backup, including its segment files.
-    private static final int VERSION = 7;
+    private static final int VERSION = 8;
+
+    /// The version of a backup without removed records, which older releases would prune, and
+    /// without hidden topics, which they would not report.
+    private static final int VERSION_WITHOUT_REMOVALS = 7;
 
     /// The version of a backup that has the records of all its topics. Older releases would restore
     /// the other topics as empty.
@@ -54,9 +58,13 @@ final class ManifestCodec {
                     "the manifest would have %d bytes, and the limit is %d: back up the topics into several directories with --topic"
                             .formatted(json.length, ChecksummedFrame.MAX_PAYLOAD_BYTES));
         }
+        if (manifest.hidden() != null
+                || manifest.topics().stream().anyMatch(TopicBackup::isRemoved)) {
+            return ChecksummedFrame.encode(KIND, VERSION, json);
+        }
         if (manifest.tieredSource() != null
                 || manifest.topics().stream().anyMatch(TopicBackup::isTiered)) {
-            return ChecksummedFrame.encode(KIND, VERSION, json);
+            return ChecksummedFrame.encode(KIND, VERSION_WITHOUT_REMOVALS, json);
         }
         if (manifest.schemas() != null) {
             return ChecksummedFrame.encode(KIND, VERSION_WITHOUT_TIERED_TOPICS, json);

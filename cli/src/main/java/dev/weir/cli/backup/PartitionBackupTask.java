@@ -2,6 +2,7 @@
 package dev.weir.cli.backup;
 
 import dev.weir.cli.backup.PartitionBatchCursor.Item;
+import dev.weir.cli.backup.core.BackupSegment;
 import dev.weir.cli.backup.core.BatchFingerprint;
 import dev.weir.cli.backup.core.BatchFingerprint.Continuity;
 import dev.weir.cli.backup.core.MissingRange;
@@ -45,7 +46,9 @@ final class PartitionBackupTask {
     private final TopicBackup topic;
     private final TopicPartition partition;
     private final boolean isOversized;
+    private final boolean isPurged;
     private final PartitionBackup committed;
+    private final TransactionSplitCheck splits;
     private final List<PartitionBackup> diverged = new CopyOnWriteArrayList<>();
     private final AtomicLong copiedBytes = new AtomicLong();
 
@@ -68,6 +71,9 @@ final class PartitionBackupTask {
 
     private @Nullable BackupSegmentWriter writer;
 
+    /// The last segment, if all its records are deleted and the next ones are appended to it anyway.
+    private @Nullable BackupSegment purgedSegment;
+
     /// The last appended batch, which may not be flushed yet.
     private @Nullable BatchFingerprint lastBatch;
 
@@ -75,6 +81,8 @@ final class PartitionBackupTask {
     ///
     /// @param committed the state in the last completed backup
     /// @param isOversized whether to copy the partition again to drop its overwritten records
+    /// @param isPurged whether the backup already keeps removed records of the topic. If it is
+    ///   purged between all runs, each of them would otherwise leave a small file behind
     PartitionBackupTask(
             WeirClient client,
             BackupDirectory directory,
@@ -82,7 +90,9 @@ final class PartitionBackupTask {
             TopicBackup topic,
             int partition,
             PartitionBackup committed,
-            boolean isOversized) {
+            boolean isOversized,
+            boolean isPurged,
+            TransactionSplitCheck splits) {
         this.client = client;
         this.directory = directory;
         this.listener = listener;
@@ -90,6 +100,8 @@ final class PartitionBackupTask {
         this.partition = new TopicPartition(topic.name(), partition);
         this.committed = committed;
         this.isOversized = isOversized;
+        this.isPurged = isPurged;
+        this.splits = splits;
         this.state = topic.partitions().get(partition);
         this.isContinued = !state.segments().isEmpty();
     }
@@ -156,16 +168,37 @@ final class PartitionBackupTask {
         }
     }
 
-    /// Waits until the transactions below the captured end offset have ended, or until the
-    /// deadline.
+    /// Waits until the transactions below `endOffset` have ended, or until the deadline.
     ///
     /// @param deadlineNs a value of [System#nanoTime]
-    private void awaitTransactions(StoredBatchReader reader, long deadlineNs) {
+    /// @return the last stable offset
+    private static long awaitTransactions(
+            StoredBatchReader reader, long endOffset, long deadlineNs) {
         var bounds = reader.bounds();
-        while (bounds.lastStableOffset() < Math.min(targetOffset, bounds.highWatermark())
+        while (bounds.lastStableOffset() < Math.min(endOffset, bounds.highWatermark())
                 && System.nanoTime() - deadlineNs < 0) {
             LockSupport.parkNanos(TRANSACTION_POLL_NS);
             bounds = reader.bounds();
+        }
+        return bounds.lastStableOffset();
+    }
+
+    /// Returns whether a transaction that the run has copied may have records after the end of this
+    /// partition's copy. Call it after all partitions are copied.
+    ///
+    /// @param transactionDeadlineNs as for [#copy]
+    boolean mayContinueTransaction(long transactionDeadlineNs) {
+        try (var reader = client.storedBatchReader(partition, topic.id())) {
+            long endOffset = reader.bounds().highWatermark();
+            if (endOffset <= state.endOffset()) {
+                return false;
+            }
+            var cursor = new PartitionBatchCursor(reader, partition);
+            cursor.seek(state.endOffset());
+            return awaitTransactions(reader, endOffset, transactionDeadlineNs) < endOffset
+                    || splits.mayContinueIn(cursor, endOffset);
+        } catch (ClientException _) {
+            return true;
         }
     }
 
@@ -180,7 +213,7 @@ final class PartitionBackupTask {
         }
         try (var reader = client.storedBatchReader(partition, topic.id())) {
             if (hasOpenTransaction) {
-                awaitTransactions(reader, transactionDeadlineNs);
+                var _ = awaitTransactions(reader, targetOffset, transactionDeadlineNs);
             }
             boolean isComplete = false;
             while (!isComplete) {
@@ -334,6 +367,9 @@ final class PartitionBackupTask {
                     "%s: offsets %d to %d were deleted from the cluster before they were backed up"
                             .formatted(partition, state.endOffset(), logStartOffset - 1));
         }
+        if (isPurged && !state.segments().isEmpty()) {
+            purgedSegment = state.segments().getLast();
+        }
         state = state.startingAt(logStartOffset);
         if (state.segments().isEmpty()) {
             closeWriter();
@@ -377,6 +413,7 @@ final class PartitionBackupTask {
     private void restartFrom(PartitionBackup cleared) {
         closeWriter();
         state = cleared;
+        purgedSegment = null;
         isContinued = false;
     }
 
@@ -401,6 +438,7 @@ final class PartitionBackupTask {
         state = state.readIn(cursor.leaderEpoch());
         var segment = writerFor(batch);
         segment.append(batch);
+        splits.onCopied(batch);
         lastBatch = BatchFingerprint.of(batch);
         copiedBytes.addAndGet(batch.sizeBytes());
         if (segment.isFull()) {
@@ -414,12 +452,12 @@ final class PartitionBackupTask {
 
     private BackupSegmentWriter writerFor(RecordBatch batch) {
         if (writer == null) {
-            var segments = state.segments();
+            var last = state.segments().isEmpty() ? purgedSegment : state.segments().getLast();
+            purgedSegment = null;
             writer =
-                    segments.isEmpty()
-                                    || segments.getLast().sizeBytes()
-                                            >= directory.tuning().resumableBytes()
-                                    || !directory.isAppendable(segments.getLast())
+                    last == null
+                                    || last.sizeBytes() >= directory.tuning().resumableBytes()
+                                    || !directory.isAppendable(last)
                                     || state.missingRanges().stream()
                                             .anyMatch(each -> each.limit() > state.endOffset())
                             ? BackupSegmentWriter.create(
@@ -427,7 +465,7 @@ final class PartitionBackupTask {
                                     topic.id(),
                                     partition.partition(),
                                     batch.baseOffset())
-                            : BackupSegmentWriter.resume(directory, segments.getLast());
+                            : BackupSegmentWriter.resume(directory, last);
         }
         return writer;
     }

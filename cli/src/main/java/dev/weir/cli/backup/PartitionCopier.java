@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 
 /// Copies the partitions of a cluster into a backup, by running a [PartitionBackupTask] for each. A
@@ -77,8 +78,7 @@ final class PartitionCopier {
                         listener.onProgress(
                                 "reading end offsets: %,d of %,d partitions"
                                         .formatted(finished, tasks.size())));
-        long transactionDeadlineNs =
-                System.nanoTime() + Math.min(MAX_TRANSACTION_WAIT_NS, retryTimeoutNs);
+        long transactionDeadlineNs = transactionDeadlineNs();
         ParallelTasks.run(
                 tasks,
                 task -> runStep(task, () -> task.copy(transactionDeadlineNs)),
@@ -92,6 +92,31 @@ final class PartitionCopier {
                                             all.size() - tasks.size() + finished,
                                             all.size()));
                 });
+    }
+
+    private long transactionDeadlineNs() {
+        return System.nanoTime() + Math.min(MAX_TRANSACTION_WAIT_NS, retryTimeoutNs);
+    }
+
+    /// Returns whether a copied transaction may have records after the end of any partition's copy.
+    /// Call it after [#copy].
+    boolean mayContinueTransactions(List<PartitionBackupTask> tasks) {
+        var isFound = new AtomicBoolean();
+        long deadlineNs = transactionDeadlineNs();
+        ParallelTasks.run(
+                tasks,
+                task -> {
+                    if (!isFound.get()
+                            && !isDeleted(task.topic())
+                            && task.mayContinueTransaction(deadlineNs)) {
+                        isFound.set(true);
+                    }
+                },
+                finished ->
+                        listener.onProgress(
+                                "checking transactions: %,d of %,d partitions"
+                                        .formatted(finished, tasks.size())));
+        return isFound.get();
     }
 
     private void runStep(PartitionBackupTask task, Runnable step) {

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 
 /// The operator's options for restoring a backup.
 ///
@@ -22,12 +23,16 @@ import java.util.OptionalInt;
 /// @param skipsSchemas whether to leave out the schemas
 /// @param allowsIncomplete whether to restore a topic even if its backup lacks some records or
 ///   group offsets
+/// @param expiry what to do with records that a topic's retention would delete after the restore
+/// @param restoresGrants whether to add grants that the cluster may have revoked
 /// @param newName a different name for the restored topic; requires that only one topic is selected
 /// @param settingsRun selects older ACLs, quotas, blocked users and consumer groups
 ///   ([FormerSettings]) to restore instead of the latest ones. The runs of `weir backup create`
 ///   that update a backup are numbered, and this value is such a number.
 /// @param bucket the location that the operator named, unless it is a plain directory. If it holds
 ///   no backup, it may hold tiered topics
+/// @param asOfMs the time whose tiered topics are restored from a `bucket` without a backup, in
+///   milliseconds since the Unix epoch; empty for the latest state
 /// @param tieredFrom a copy of the source cluster's bucket
 /// @param service applies to the bucket of a cluster that has no `remote.storage.endpoint`
 public record RestoreOptions(
@@ -38,8 +43,22 @@ public record RestoreOptions(
         boolean skipsSecurity,
         boolean skipsSchemas,
         boolean allowsIncomplete,
+        Expiry expiry,
+        boolean restoresGrants,
         Optional<String> newName,
         OptionalInt settingsRun,
         Optional<StoreLocation> bucket,
+        OptionalLong asOfMs,
         Optional<StoreLocation> tieredFrom,
-        S3Service service) {}
+        S3Service service) {
+
+    /// The operator's choice for records that are beyond their topic's retention.
+    public enum Expiry {
+        /// The restore fails if there are any.
+        UNDECIDED,
+        /// Their topic's limit is removed.
+        KEEP,
+        /// The cluster deletes them.
+        ALLOW
+    }
+}

@@ -18,7 +18,6 @@ import dev.weir.client.TopicChange;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.common.config.ConfigKeys;
-import dev.weir.common.config.ConfigUnit;
 import dev.weir.common.config.GroupConfigKeys;
 import dev.weir.common.config.TieringConfigKeys;
 import dev.weir.common.feature.FeatureLevels;
@@ -27,6 +26,7 @@ import dev.weir.common.text.DisplayText;
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -52,6 +52,8 @@ final class RestorePlanner {
     /// The warnings, which are reported only if the restore is not refused.
     private final List<String> warnings = new ArrayList<>();
 
+    private final RestoreRetentionCheck retention;
+
     RestorePlanner(
             WeirClient client,
             BackupDirectory directory,
@@ -65,6 +67,7 @@ final class RestorePlanner {
         this.options = options;
         this.listener = listener;
         this.retrier = new ClusterRetrier(options.retryTimeout(), listener);
+        this.retention = new RestoreRetentionCheck(options.expiry(), warnings::add);
     }
 
     /// @throws BackupException if the backup is damaged, or cannot be restored into this cluster
@@ -141,6 +144,7 @@ final class RestorePlanner {
                         "read the free disk space", () -> admin.describeNodes().getNodesList()));
         var plan =
                 new RestorePlan(planned, groupConfigs, planSecurity(manifest), schemas, shortfall);
+        retention.requireChoice();
         warnAboutRemainingFilters(plan);
         return plan;
     }
@@ -194,10 +198,14 @@ final class RestorePlanner {
     }
 
     private BackupManifest readManifest() {
+        var backup = directory.manifest();
+        if (backup.isPresent() && options.asOfMs().isPresent()) {
+            throw new BackupException(
+                    "--as-of applies only to a cluster's remote.storage.url, but %s holds a backup: 'weir backup verify' lists its versions"
+                            .formatted(directory.root()));
+        }
         var stored =
-                directory
-                        .manifest()
-                        .or(() -> options.bucket().flatMap(tiered::findWithoutBackup))
+                backup.or(() -> options.bucket().flatMap(tiered::findWithoutBackup))
                         .orElseGet(directory::requireManifest);
         var manifest = options.skipsSchemas() ? stored.withoutSchemas() : stored;
         return options.settingsRun().isEmpty()
@@ -206,7 +214,8 @@ final class RestorePlanner {
     }
 
     private BackupShortfall checkShortfall(BackupManifest manifest, List<TopicBackup> topics) {
-        var shortfall = BackupShortfall.of(manifest, topics);
+        var whole = BackupShortfall.of(manifest, topics);
+        var shortfall = options.filter().included().isEmpty() ? whole : whole.ofNamedTopics();
         if (shortfall.isIncomplete() && !options.allowsIncomplete()) {
             shortfall.describe().forEach(listener::onWarning);
             throw new BackupException(
@@ -215,6 +224,9 @@ final class RestorePlanner {
         }
         warnings.addAll(shortfall.describe());
         for (var topic : topics) {
+            if (topic.isRemoved() && topic.uncopiedOffsets() > 0) {
+                warnings.add(RemovedRecordsText.describe(topic));
+            }
             if (topic.isFormer()
                     && topics.stream()
                             .anyMatch(
@@ -249,7 +261,22 @@ final class RestorePlanner {
             warnings.add("the backup's ACLs and quotas are restored only without --topic");
             return SecurityBackup.EMPTY;
         }
-        new SecurityCopier(admin, retrier).requireWritable(security);
+        var copier = new SecurityCopier(admin, retrier);
+        copier.requireWritable(security);
+        // An operator who asks for the settings of an earlier run wants what was removed since.
+        if (!options.restoresGrants() && options.settingsRun().isEmpty()) {
+            boolean isSource = manifest.clusterId().equals(admin.serverInfo().getClusterId());
+            var revoked = copier.revokedGrants(security, isSource);
+            revoked.forEach(
+                    acl ->
+                            listener.onWarning(
+                                    "the backup would grant " + SecurityCopier.describe(acl)));
+            if (!revoked.isEmpty()) {
+                throw new BackupException(
+                        "the backup has %d grant(s) that this cluster lacks and may have revoked, so nothing was restored: add --restore-grants to add them, or --skip-security to leave the cluster's ACLs and quotas as they are"
+                                .formatted(revoked.size()));
+            }
+        }
         warnings.add("a backup has no passwords: create users with 'weir user create'");
         return security;
     }
@@ -274,7 +301,7 @@ final class RestorePlanner {
             var remedy =
                     manifest.topics().reversed().stream()
                             .filter(each -> each.name().equals(unmatched.get()))
-                            .findFirst()
+                            .min(Comparator.comparing(TopicBackup::isRemoved))
                             .map(
                                     each ->
                                             "it was deleted, so restore its last state with --topic"
@@ -301,6 +328,13 @@ final class RestorePlanner {
                 if (filter.test(topic.name()) && !filter.included().contains(topic.label())) {
                     warnings.add(
                             "the bucket also has a tiered topic %s that no backup lists, which is restored only with --topic %s"
+                                    .formatted(topic.name(), topic.label()));
+                }
+            } else if (topic.isRemoved()) {
+                var selected = byName.get(topic.name());
+                if (selected == null ? filter.included().isEmpty() : !selected.isRemoved()) {
+                    warnings.add(
+                            "the records that were deleted from topic %s are restored only with --topic %s"
                                     .formatted(topic.name(), topic.label()));
                 }
             } else if (topic.isFormer() && filter.included().isEmpty()) {
@@ -336,8 +370,11 @@ final class RestorePlanner {
                         replicationFactor,
                         configs(topic, replicationFactor, defaults));
         validate(planned);
-        warnIfExpired(planned, defaults);
-        return planned;
+        return new RestorePlan.Topic(
+                verified,
+                action,
+                replicationFactor,
+                retention.apply(verified, planned.configs(), defaults));
     }
 
     private Action actionFor(
@@ -428,26 +465,6 @@ final class RestorePlanner {
                     "cannot restore topic %s: %s (%s): %s"
                             .formatted(name, e.getMessage(), e.reason(), remedy),
                     e);
-        }
-    }
-
-    private void warnIfExpired(RestorePlan.Topic planned, Map<String, String> defaults) {
-        var effective = new HashMap<>(defaults);
-        effective.putAll(planned.configs());
-        var key = ConfigKeys.RETENTION_MS.name();
-        long retentionMs =
-                Long.parseLong(ConfigUnit.normalize(key, effective.getOrDefault(key, "-1")));
-        if (retentionMs >= 0
-                && effective
-                        .getOrDefault(ConfigKeys.CLEANUP_POLICY.name(), "")
-                        .contains(ConfigKeys.DELETE)
-                && planned.verified().oldestTimestampMs()
-                        < System.currentTimeMillis() - retentionMs) {
-            warnings.add(
-                    "topic %s has records that are older than its retention.ms of %s, which are deleted after the restore: to keep them, restore with --config retention.ms=-1"
-                            .formatted(
-                                    planned.backup().name(),
-                                    ConfigUnit.MILLISECONDS.format(retentionMs)));
         }
     }
 }

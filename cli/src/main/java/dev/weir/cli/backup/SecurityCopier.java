@@ -10,18 +10,18 @@ import dev.weir.api.v1.AclResourceType;
 import dev.weir.api.v1.EntityQuotas;
 import dev.weir.api.v1.QuotaAlteration;
 import dev.weir.api.v1.QuotaEntity;
+import dev.weir.api.v1.WhoAmIResponse;
 import dev.weir.cli.backup.core.SecurityBackup;
 import dev.weir.client.Admin;
 import dev.weir.client.ClientException;
 import dev.weir.client.ErrorReasons;
 import dev.weir.client.SecurityAdmin;
-import dev.weir.common.security.Acl;
 
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Supplier;
@@ -64,32 +64,59 @@ final class SecurityCopier {
                                 .orElse(SecurityBackup.EMPTY));
     }
 
-    /// Returns the reason why ACLs may hide topics and groups from the caller, if there is one.
-    Optional<String> restriction() {
-        var identity = retrier.call("identify the user", () -> unlessOutdated(admin::whoAmI));
-        if (identity.isEmpty() || identity.get().getSuperUser()) {
-            return Optional.empty();
-        }
-        if (identity.get().getAuthenticated()) {
-            return Optional.of("user " + identity.get().getName() + " is not a super user");
-        }
-        return retrier.call("read the ACLs", admin::listAcls).stream()
-                .filter(SecurityCopier::hidesFromEveryone)
-                .findFirst()
-                .map(acl -> "an ACL hides '" + acl.getResourceName() + "' from this client");
+    /// Returns what ACLs may hide from the caller.
+    CallerVisibility visibility() {
+        var caller =
+                retrier.call("identify the user", () -> unlessOutdated(admin::whoAmI))
+                        .orElse(WhoAmIResponse.newBuilder().setSuperUser(true).build());
+        var acls =
+                caller.getSuperUser()
+                        ? Optional.of(List.<AclBinding>of())
+                        : retrier.call("read the ACLs", this::aclsIfAllowed);
+        return new CallerVisibility(caller, acls.orElse(null));
     }
 
-    /// Only such ACLs restrict a caller without credentials at an open listener.
-    private static boolean hidesFromEveryone(AclBinding acl) {
-        return acl.getPermission() == AclPermission.ACL_PERMISSION_DENY
-                && acl.getPrincipal().equals(Acl.ANY_USER)
-                && (acl.getResourceType() == AclResourceType.ACL_RESOURCE_TYPE_TOPIC
-                        || acl.getResourceType() == AclResourceType.ACL_RESOURCE_TYPE_GROUP)
-                && (acl.getOperation() == AclOperation.ACL_OPERATION_ALL
-                        || acl.getOperation() == AclOperation.ACL_OPERATION_DESCRIBE);
+    private Optional<List<AclBinding>> aclsIfAllowed() {
+        try {
+            return Optional.of(admin.listAcls());
+        } catch (ClientException.Rejected e) {
+            if (e.reason().equals(ErrorReasons.ACL_DENIED)) {
+                return Optional.empty();
+            }
+            throw e;
+        }
     }
 
-    /// Checks the caller's permissions and the cluster's feature level for [#write], with requests
+    /// Returns the grants of a backup that the cluster lacks and may have revoked on purpose. A
+    /// cluster that is not the source cannot have, unless it has ACLs other than the denials of an
+    /// interrupted restore.
+    List<AclBinding> revokedGrants(SecurityBackup backup, boolean isSource) {
+        var grants = bindings(backup, AclPermission.ACL_PERMISSION_ALLOW);
+        if (grants.isEmpty()) {
+            return grants;
+        }
+        var present = Set.copyOf(retrier.call("read the ACLs", admin::listAcls));
+        boolean isNew =
+                !isSource
+                        && Set.copyOf(bindings(backup, AclPermission.ACL_PERMISSION_DENY))
+                                .containsAll(present);
+        return isNew ? List.of() : grants.stream().filter(acl -> !present.contains(acl)).toList();
+    }
+
+    /// Describes a grant in a message.
+    static String describe(AclBinding acl) {
+        return "%s for %s on %s '%s%s'"
+                .formatted(
+                        acl.getOperation().name().replace("ACL_OPERATION_", ""),
+                        acl.getPrincipal(),
+                        acl.getResourceType().name().replace("ACL_RESOURCE_TYPE_", ""),
+                        acl.getResourceName(),
+                        acl.getPatternType() == AclPatternType.ACL_PATTERN_TYPE_PREFIXED
+                                ? "*"
+                                : "");
+    }
+
+    /// Checks the caller's permissions and the cluster's feature level for a restore, with requests
     /// that change nothing.
     void requireWritable(SecurityBackup backup) {
         if (!backup.acls().isEmpty()) {
@@ -117,19 +144,22 @@ final class SecurityCopier {
         }
     }
 
-    /// Blocks the users, sets the quotas and creates the missing ACLs, beginning with those that
-    /// deny. Idempotent. Returns the warnings for the operator.
-    List<String> write(SecurityBackup backup) {
-        var warnings = new LinkedHashSet<String>();
+    /// Blocks the users and creates the ACLs that deny, so that they protect the records from the
+    /// start. It leaves out denials for the caller, which could stop the restore. Idempotent.
+    /// Returns the warnings for the operator.
+    List<String> writeRestrictions(SecurityBackup backup) {
+        var denials = bindings(backup, AclPermission.ACL_PERMISSION_DENY);
         var blocked = new ArrayList<>(backup.blockedUsers());
-        if (!blocked.isEmpty()) {
-            // The cluster refuses to block the caller, and a block never applies to a super user.
-            var caller = retrier.call("identify the user", admin::whoAmI);
-            if (!caller.getSuperUser() && blocked.remove(caller.getName())) {
-                warnings.add(
-                        "user '%s' is blocked in the backup, but was not blocked because it runs this restore; run 'weir user block' for it as another user"
-                                .formatted(caller.getName()));
-            }
+        if (denials.isEmpty() && blocked.isEmpty()) {
+            return List.of();
+        }
+        var warnings = new LinkedHashSet<String>();
+        var caller = retrier.call("identify the user", admin::whoAmI);
+        // The cluster refuses to block the caller, and a block never applies to a super user.
+        if (!caller.getSuperUser() && blocked.remove(caller.getName())) {
+            warnings.add(
+                    "user '%s' is blocked in the backup, but was not blocked because it runs this restore; run 'weir user block' for it as another user"
+                            .formatted(caller.getName()));
         }
         blocked.stream()
                 .gather(Gatherers.windowFixed(ITEMS_PER_REQUEST))
@@ -138,6 +168,21 @@ final class SecurityCopier {
                                 retrier.run(
                                         "restore the blocked users",
                                         () -> admin.blockUsers(names)));
+        var early =
+                denials.stream().filter(acl -> !CallerVisibility.appliesTo(acl, caller)).toList();
+        if (early.size() < denials.size()) {
+            warnings.add(
+                    "%d denying ACL(s) also apply to this client, so they are added only after the records"
+                            .formatted(denials.size() - early.size()));
+        }
+        // The cluster's warnings are reported by writeRemainder, which sends these ACLs again.
+        var _ = create(early);
+        return List.copyOf(warnings);
+    }
+
+    /// Sets the quotas and creates the missing ACLs, beginning with those that deny. Idempotent.
+    /// Returns the warnings for the operator.
+    List<String> writeRemainder(SecurityBackup backup) {
         backup.quotas().stream()
                 .map(SecurityCopier::change)
                 .gather(Gatherers.windowFixed(ITEMS_PER_REQUEST))
@@ -145,11 +190,22 @@ final class SecurityCopier {
                         changes ->
                                 retrier.run(
                                         "restore the quotas", () -> admin.alterQuotas(changes)));
-        backup.acls().stream()
+        var acls = new ArrayList<>(bindings(backup, AclPermission.ACL_PERMISSION_DENY));
+        acls.addAll(bindings(backup, AclPermission.ACL_PERMISSION_ALLOW));
+        return create(acls);
+    }
+
+    private static List<AclBinding> bindings(SecurityBackup backup, AclPermission permission) {
+        return backup.acls().stream()
                 .map(SecurityCopier::binding)
-                .sorted(
-                        Comparator.comparing(
-                                acl -> acl.getPermission() == AclPermission.ACL_PERMISSION_ALLOW))
+                .filter(acl -> acl.getPermission() == permission)
+                .toList();
+    }
+
+    /// Creates ACLs in order, and returns the cluster's warnings.
+    private List<String> create(List<AclBinding> all) {
+        var warnings = new LinkedHashSet<String>();
+        all.stream()
                 .gather(Gatherers.windowFixed(ITEMS_PER_REQUEST))
                 .forEachOrdered(
                         acls ->

@@ -18,6 +18,7 @@ import dev.weir.remote.store.ObjectStoreException;
 import dev.weir.remote.store.StoreLocation;
 import dev.weir.remote.store.StoredObject;
 
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HexFormat;
@@ -37,8 +38,20 @@ import java.util.function.Predicate;
 /// below the last stable offset.
 ///
 /// @param store the objects below `location`; closed by the caller
+/// @param asOfMs later manifests are ignored; in milliseconds since the Unix epoch, on the store's
+///   clock. A cluster keeps a replaced manifest and its objects for `remote.log.delete.delay.ms`
 record SourceBucket(
-        StoreLocation location, ObjectStore store, UUID formationId, ClusterRetrier retrier) {
+        StoreLocation location,
+        ObjectStore store,
+        UUID formationId,
+        ClusterRetrier retrier,
+        long asOfMs) {
+
+    /// Reads the latest state.
+    SourceBucket(
+            StoreLocation location, ObjectStore store, UUID formationId, ClusterRetrier retrier) {
+        this(location, store, formationId, retrier, Long.MAX_VALUE);
+    }
 
     /// How often a partition is read again because its cluster has changed it meanwhile.
     private static final int MAX_ATTEMPTS = 20;
@@ -154,7 +167,7 @@ record SourceBucket(
             try {
                 return firstReadable(keys);
             } catch (ObjectStoreException.NotFound e) {
-                // A running cluster deletes a manifest once it has committed the next one.
+                // A running cluster deletes the manifests that it has replaced.
                 if (attempts == MAX_ATTEMPTS) {
                     throw e;
                 }
@@ -169,6 +182,16 @@ record SourceBucket(
         // lower version, a restore's manifest is left from an abandoned attempt.
         if (!manifests.isEmpty() && manifests.firstKey().version() < RemoteLogCopier.VERSION) {
             manifests.keySet().removeIf(id -> id.version() == RemoteLogCopier.VERSION);
+        }
+        if (manifests.values().removeIf(each -> each.lastModifiedMs() > asOfMs)
+                && manifests.isEmpty()) {
+            failure =
+                    Optional.of(
+                            "%s/%s has no manifest from before %s: its first upload was later, or remote.log.delete.delay.ms has passed"
+                                    .formatted(
+                                            location.url(),
+                                            keys.prefix(),
+                                            Instant.ofEpochMilli(asOfMs)));
         }
         for (var listed : manifests.descendingMap().entrySet()) {
             var key = listed.getValue().key();

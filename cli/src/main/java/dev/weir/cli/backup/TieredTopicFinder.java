@@ -47,12 +47,13 @@ final class TieredTopicFinder implements AutoCloseable {
     /// The uploaded records of a topic.
     ///
     /// @param oldestTimestampMs the earliest time from which `retention.ms` counts for an object
-    private record Contents(long sizeBytes, long oldestTimestampMs) {
-        static final Contents NONE = new Contents(0, Long.MAX_VALUE);
+    private record Contents(long sizeBytes, long maxPartitionBytes, long oldestTimestampMs) {
+        static final Contents NONE = new Contents(0, 0, Long.MAX_VALUE);
 
         Contents plus(Contents other) {
             return new Contents(
                     sizeBytes + other.sizeBytes,
+                    Math.max(maxPartitionBytes, other.maxPartitionBytes),
                     Math.min(oldestTimestampMs, other.oldestTimestampMs));
         }
     }
@@ -101,10 +102,15 @@ final class TieredTopicFinder implements AutoCloseable {
     /// @param targetId the formation id of the target cluster
     /// @param liveIds the topics of the target cluster, which are restored only if they are named
     ///   with their id
+    /// @param asOfMs as in [SourceBucket]
     /// @return empty if no cluster has objects there
     /// @throws BackupException unless exactly one cluster has a selected topic
     Optional<BackupManifest> findWithoutBackup(
-            StoreLocation named, TopicFilter filter, Optional<UUID> targetId, Set<String> liveIds) {
+            StoreLocation named,
+            TopicFilter filter,
+            Optional<UUID> targetId,
+            Set<String> liveIds,
+            long asOfMs) {
         var formationId =
                 SourceBucket.parseId(named.url().substring(named.url().lastIndexOf('/') + 1));
         var location = formationId.isPresent() ? parentOf(named) : named;
@@ -115,7 +121,11 @@ final class TieredTopicFinder implements AutoCloseable {
                         .map(List::of)
                         .orElseGet(
                                 () ->
-                                        opened.listDirectories("").stream()
+                                        retrier
+                                                .callFirst(
+                                                        "list the clusters",
+                                                        () -> opened.listDirectories(""))
+                                                .stream()
                                                 .flatMap(
                                                         name -> SourceBucket.parseId(name).stream())
                                                 .toList());
@@ -126,7 +136,7 @@ final class TieredTopicFinder implements AutoCloseable {
         var manifest = BackupManifest.empty("");
         List<SourceBucket.Topic> topics = List.of();
         for (var id : formationIds) {
-            var candidate = new SourceBucket(location, opened, id, retrier);
+            var candidate = new SourceBucket(location, opened, id, retrier, asOfMs);
             var found =
                     candidate.topics(
                             topicId -> !liveIds.contains(topicId) || isNamedById(topicId, filter),
@@ -350,10 +360,12 @@ final class TieredTopicFinder implements AutoCloseable {
                         .foundInBucket(log.startOffset(), log.endOffset(), log.damaged());
         var damagedStarts =
                 log.damaged().stream().map(MissingRange::fromOffset).collect(Collectors.toSet());
+        long partitionBytes = 0;
         for (var entry : RemoteRange.from(log.entries(), partition.logStartOffset())) {
+            partitionBytes += entry.sizeBytes();
             contents.merge(
                     topic.id(),
-                    new Contents(entry.sizeBytes(), entry.retentionTimestampMs()),
+                    new Contents(entry.sizeBytes(), partitionBytes, entry.retentionTimestampMs()),
                     Contents::plus);
             if (entry.isLost() && !damagedStarts.contains(entry.startOffset())) {
                 listener.onWarning(
@@ -382,6 +394,7 @@ final class TieredTopicFinder implements AutoCloseable {
                         .mapToLong(each -> each.endOffset() - each.logStartOffset())
                         .sum(),
                 found.sizeBytes,
+                found.maxPartitionBytes,
                 0,
                 found.oldestTimestampMs);
     }

@@ -26,7 +26,11 @@ final class TieredTopicReferences {
     private final Optional<TieredSource> source;
 
     TieredTopicReferences(
-            Admin admin, ClusterRetrier retrier, BackupListener listener, CreateOptions options) {
+            Admin admin,
+            ClusterRetrier retrier,
+            BackupListener listener,
+            CreateOptions options,
+            CallerVisibility visibility) {
         this.admin = admin;
         this.listener = listener;
         this.source =
@@ -35,9 +39,7 @@ final class TieredTopicReferences {
                                 .settings()
                                 .map(
                                         each ->
-                                                new SecurityCopier(admin, retrier)
-                                                                .restriction()
-                                                                .isEmpty()
+                                                visibility.restriction().isEmpty()
                                                         ? each.withSelection(options.filter())
                                                         : each)
                         : Optional.empty();

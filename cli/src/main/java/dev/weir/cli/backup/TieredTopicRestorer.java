@@ -90,7 +90,12 @@ final class TieredTopicRestorer implements AutoCloseable {
                 admin.listTopics(false).getTopicsList().stream()
                         .map(each -> AdminResults.hex(each.getId()))
                         .collect(Collectors.toSet());
-        return finder.findWithoutBackup(named, options.filter(), cluster.formationId(), liveIds);
+        return finder.findWithoutBackup(
+                named,
+                options.filter(),
+                cluster.formationId(),
+                liveIds,
+                options.asOfMs().orElse(Long.MAX_VALUE));
     }
 
     /// Returns a backup whose selected tiered topics and group offsets match the bucket.

@@ -7,6 +7,7 @@ import dev.weir.cli.backup.core.TopicBackup;
 ///
 /// @param records the number of records at or above their partition's log start offset
 /// @param retainedBytes the size of the batches that contain these records
+/// @param maxPartitionBytes that size for the largest partition
 /// @param maxBatchBytes the size of the largest batch
 /// @param oldestTimestampMs the lowest maximum timestamp of any batch, in milliseconds since the
 ///   Unix epoch; `Long.MAX_VALUE` if there are no batches
@@ -14,6 +15,7 @@ public record VerifiedTopic(
         TopicBackup topic,
         long records,
         long retainedBytes,
+        long maxPartitionBytes,
         int maxBatchBytes,
         long oldestTimestampMs) {
 
@@ -28,6 +30,7 @@ public record VerifiedTopic(
                 topic,
                 records + other.records,
                 retainedBytes + other.retainedBytes,
+                Math.max(maxPartitionBytes, other.maxPartitionBytes),
                 Math.max(maxBatchBytes, other.maxBatchBytes),
                 Math.min(oldestTimestampMs, other.oldestTimestampMs));
     }

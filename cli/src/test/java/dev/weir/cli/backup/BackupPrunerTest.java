@@ -6,10 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.cli.backup.core.BackupManifest;
+import dev.weir.cli.backup.core.BackupSegment;
 import dev.weir.cli.backup.core.BatchFingerprint;
 import dev.weir.cli.backup.core.PartitionBackup;
 import dev.weir.cli.backup.core.SecurityBackup;
 import dev.weir.cli.backup.core.TopicBackup;
+import dev.weir.common.checksum.ChecksummedFrame;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchBuilder;
@@ -23,6 +25,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -47,6 +51,8 @@ class BackupPrunerTest {
     private BackupDirectory directory;
     private BackupManifest manifest = BackupManifest.empty("cluster");
     private List<TopicBackup> uncommitted = List.of();
+    private List<TopicBackup> resumed = List.of();
+    private long nowMs = 1;
     private Set<String> discarded = Set.of();
     private @Nullable SecurityBackup security;
 
@@ -89,6 +95,10 @@ class BackupPrunerTest {
     }
 
     private TopicBackup topic(String name, String policy, PartitionBackup partition) {
+        return topic(name, Map.of("cleanup.policy", policy), partition);
+    }
+
+    private TopicBackup topic(String name, Map<String, String> configs, PartitionBackup partition) {
         return new TopicBackup(
                 name,
                 name,
@@ -96,7 +106,7 @@ class BackupPrunerTest {
                 0,
                 false,
                 1,
-                Map.of("cleanup.policy", policy),
+                configs,
                 Map.of(),
                 List.of(partition),
                 Map.of());
@@ -113,8 +123,9 @@ class BackupPrunerTest {
                                 SILENT,
                                 each -> deleted.contains(each.name()),
                                 _ -> true,
-                                discarded)
-                        .commit(manifest, uncommitted, result);
+                                discarded,
+                                nowMs)
+                        .commit(manifest, uncommitted, resumed, result);
         manifest = directory.requireManifest();
         var _ = new BackupVerifier(directory, SILENT).verify(manifest.topics());
         return manifest.topics().stream().map(TopicBackup::label).toList();
@@ -147,11 +158,158 @@ class BackupPrunerTest {
     @Test
     void followsRetentionButKeepsSegmentsThatVanishWithoutReason() {
         var first = copy("0a");
-        run(topic("t", "delete", first));
+        run(retaining("1d", first));
+        advance(Duration.ofDays(2));
 
-        assertThat(run(topic("t", "delete", extend(first, 0, "1b").startingAt(1))))
-                .containsExactly("t");
-        assertThat(run(topic("t", "delete", copy("2c")))).containsExactly("t@2", "t");
+        assertThat(run(retaining("1d", extend(first, 0, "1b").startingAt(1)))).containsExactly("t");
+        assertThat(run(retaining("1d", copy("2c")))).containsExactly("t@2", "t");
+    }
+
+    /// Returns the topic `t` with a `retention.ms`. All records have the timestamp 1.
+    private TopicBackup retaining(String retention, PartitionBackup partition) {
+        return topic("t", Map.of("retention.ms", retention), partition);
+    }
+
+    private void advance(Duration time) {
+        nowMs += time.toMillis();
+    }
+
+    /// Returns the offsets that a restore of a version writes.
+    private List<Long> offsets(String label) {
+        var version = manifest.topics().stream().filter(each -> each.label().equals(label));
+        var partition = version.findFirst().orElseThrow().partitions().getFirst();
+        var offsets = new ArrayList<Long>();
+        try (var source = new RestoreBatchSource(directory, partition, 0)) {
+            for (var bytes = source.next(); bytes != null; bytes = source.next()) {
+                var batch = RecordBatch.at(bytes, 0);
+                if (batch.recordCount() > 0) {
+                    offsets.add(batch.baseOffset());
+                }
+            }
+        }
+        return offsets;
+    }
+
+    @Test
+    void keepsEachDeletionOfRecordsForSevenDays() {
+        var log = extend(copy("0a"), 0, "1b 2c");
+        run(retaining("-1", log));
+        run(retaining("-1", log.startingAt(1)));
+        advance(Duration.ofDays(3));
+        log = extend(log.startingAt(2), 0, "3d");
+        run(retaining("-1", log));
+
+        advance(Duration.ofDays(4).minusMillis(1));
+        run(retaining("-1", log));
+        assertThat(offsets("t@removed")).containsExactly(0L, 1L, 2L, 3L);
+        assertThat(offsets("t")).containsExactly(2L, 3L);
+        advance(Duration.ofHours(1));
+        run(retaining("-1", log));
+        assertThat(offsets("t@removed")).containsExactly(1L, 2L, 3L);
+        advance(Duration.ofDays(3));
+        assertThat(run(retaining("-1", log))).containsExactly("t");
+    }
+
+    @Test
+    void removedRecordsOutliveTheirPrunedTopicOnlyForTheGracePeriod() {
+        var log = copy("0a 1b");
+        run(retaining("-1", log));
+        run(retaining("-1", log.startingAt(2)));
+        deleted.add("t");
+        run();
+
+        assertThat(run()).containsExactly("t@removed");
+        assertThat(offsets("t@removed")).containsExactly(0L, 1L);
+        advance(Duration.ofDays(8));
+        assertThat(run()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, true", "8, false"})
+    void shortenedRetentionCountsAsIntendedAfterSevenDays(int days, boolean isKept) {
+        var log = copy("0a 1b");
+        advance(Duration.ofDays(2));
+        run(retaining("30d", log));
+        run(retaining("1d", log));
+        advance(Duration.ofDays(days));
+        run(retaining("1d", log));
+
+        assertThat(run(retaining("1d", log.startingAt(2))).contains("t@removed")).isEqualTo(isKept);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, false", "2, false", "3, true"})
+    void sizeLimitExplainsOnlyARemovalThatLeavesEnoughRecords(int startOffset, boolean isKept) {
+        var log = copy("0a 1b 2c 3d");
+        var configs = Map.of("retention.bytes", String.valueOf(log.sizeBytes() / 2));
+        run(topic("t", configs, log));
+
+        var labels = run(topic("t", configs, log.startingAt(startOffset)));
+
+        assertThat(labels.contains("t@removed")).isEqualTo(isKept);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, true", "3, false"})
+    void readsTheTimestampsOfSegmentsThatAnOlderReleaseWrote(int days, boolean isKept) {
+        var written = copy("0a 1b");
+        var segment = written.segments().getFirst();
+        var log =
+                written.extendedBy(
+                        new BackupSegment(segment.file(), segment.sizeBytes(), 2, segment.checksum()),
+                        written.lastBatch());
+        run(retaining("2d", log));
+        advance(Duration.ofDays(days));
+
+        assertThat(run(retaining("2d", log.startingAt(2))).contains("t@removed")).isEqualTo(isKept);
+    }
+
+    @Test
+    void keepsRemovedRecordsThatOnlyAnUnfinishedRunHasCopied() {
+        var first = copy("0a");
+        run(retaining("-1", first));
+        var second = extend(first, 0, "1b");
+        resumed = List.of(retaining("-1", second));
+
+        run(retaining("-1", extend(second.startingAt(2), 0, "2c")));
+
+        assertThat(offsets("t@removed")).containsExactly(0L, 1L, 2L);
+    }
+
+    @Test
+    void keepsRemovedRecordsApartFromAPartitionThatWasCopiedAgain() {
+        var first = copy("0a 1b 2c");
+        run(topic("t", "compact,delete", first));
+        var second = extend(first.cleared(0).startingAt(1), 0, "1b 2c 3d");
+        run(topic("t", "compact,delete", second));
+        run(topic("t", "compact,delete", second.startingAt(3)));
+
+        assertThat(offsets("t@removed")).containsExactly(0L, 1L, 2L);
+        assertThat(offsets("t@removed.2")).containsExactly(1L, 2L, 3L);
+    }
+
+    @Test
+    void lostRecordsNeverExpire() {
+        var first = copy("0a 1b");
+        run(topic("t", "compact,delete", first));
+        var salvaged = extend(first.cleared(0), 1, "2c");
+        run(topic("t", "compact,delete", salvaged));
+
+        run(topic("t", "compact,delete", salvaged.startingAt(2)));
+        advance(Duration.ofDays(8));
+
+        assertThat(run(topic("t", "compact,delete", salvaged.startingAt(2))))
+                .containsExactly("t@1", "t");
+    }
+
+    @Test
+    void removedRecordsNeedAFormatThatOlderReleasesRefuse() {
+        var log = copy("0a");
+        run(retaining("-1", log));
+        run(retaining("-1", log.startingAt(1)));
+
+        assertThat(ChecksummedFrame.decode("BKUP", 7, ManifestCodec.encode(manifest)))
+                .isEqualTo(new ChecksummedFrame.DecodeResult.UnsupportedVersion(8));
     }
 
     @Test

@@ -30,7 +30,7 @@ class RestorePlanTest {
                         Map.of());
         var topic =
                 new RestorePlan.Topic(
-                        new VerifiedTopic(backup, 1, 100, 100, 0),
+                        new VerifiedTopic(backup, 1, 100, 100, 100, 0),
                         RestorePlan.Action.CREATE,
                         1,
                         Map.of("retention.ms", "5"));

@@ -27,7 +27,7 @@ class RestoreSpaceCheckTest {
         var topic =
                 new TopicBackup(
                         "orders", "id", 1, 0, false, 2, Map.of(), Map.of(), List.of(), Map.of());
-        var verified = new VerifiedTopic(topic, 1, 10L << 30, 1, 0);
+        var verified = new VerifiedTopic(topic, 1, 10L << 30, 10L << 30, 1, 0);
         RestoreSpaceCheck.requireSpace(
                 List.of(new RestorePlan.Topic(verified, action, 2, Map.of())), List.of(nodes));
     }

@@ -82,6 +82,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -376,13 +377,14 @@ class BackupCommandTest {
                 .contains(
                         "growing-0: offsets 100 to 104 were deleted from the cluster before they"
                                 + " were backed up");
-        assertThat(segments()).hasSize(3);
         restore("").succeeded();
         assertRestored("growing");
+        create("--topic growing --discard growing@removed").succeeded();
+        assertThat(segments()).hasSize(3);
     }
 
     @Test
-    void startsNewSegmentAt64MiBAndDropsExpiredSegment() throws IOException {
+    void startsNewSegmentAt64MiBAndDropsDiscardedSegment() throws IOException {
         var first = topic("rolled", 1, Map.of());
         fill("rolled", 0, 70, 900_000);
         create("--topic rolled").succeeded();
@@ -398,6 +400,7 @@ class BackupCommandTest {
 
         source.admin().deleteRecords(Map.of(first, StartPosition.at(75)));
         create("--topic rolled").succeeded();
+        create("--topic rolled --discard rolled@removed").succeeded();
         assertThat(segments()).hasSize(1);
         assertThat(verify().succeeded()).containsPattern("rolled +1 +1 +5 ");
     }
@@ -632,22 +635,34 @@ class BackupCommandTest {
     }
 
     @Test
-    void warnsAboutRetentionAndKeepsOldRecordsOnRequest() {
-        topic("expired", 1, Map.of("retention.ms", "-1"));
+    void recordsThatExpireDuringTheRestoreStayUntilTheOperatorChooses() {
+        topic("expiring", 1, Map.of("retention.ms", "1h"));
+        long expiryMs = System.currentTimeMillis() + 5_000;
+        long timestampMs = expiryMs - Duration.ofHours(1).toMillis();
         produce(
                 from,
                 "none",
                 10,
-                i -> new ProducerRecord<>("expired", 0, 1_000L + i, new byte[1], new byte[1]));
-        create("--topic expired").succeeded();
+                _ -> new ProducerRecord<>("expiring", 0, timestampMs, new byte[1], new byte[1]));
+        var records = dump(from, "expiring");
+        create("--topic expiring").succeeded();
+        var slow =
+                new ClientInterceptor() {
+                    @Override
+                    public <Q, R> ClientCall<Q, R> interceptCall(
+                            MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+                        if (method.getBareMethodName().startsWith("Commit")) {
+                            await().until(() -> System.currentTimeMillis() > expiryMs);
+                        }
+                        return next.newCall(method, options);
+                    }
+                };
 
-        assertThat(restore("--config retention.ms=1d --dry-run").err())
-                .contains("older than its retention.ms of 1d", "--config retention.ms=-1");
-        assertThat(restore("--config retention.ms=1d").err())
-                .contains("retention is about to delete 10 restored records");
-        target.admin().deleteTopic("expired");
-        assertThat(restore("").err()).isEmpty();
-        assertRestored("expired");
+        assertThatThrownBy(() -> restoreThrough(slow)).hasMessageContaining("--keep-expired");
+
+        restore("--keep-expired").succeeded();
+        assertThat(dump(to, "expiring")).isEqualTo(records);
+        assertThat(overrides(target, "expiring")).isEqualTo(Map.of("retention.ms", "-1"));
     }
 
     @Test
@@ -780,9 +795,12 @@ class BackupCommandTest {
                                     false,
                                     false,
                                     false,
+                                    RestoreOptions.Expiry.UNDECIDED,
+                                    false,
                                     Optional.empty(),
                                     OptionalInt.empty(),
                                     Optional.empty(),
+                                    OptionalLong.empty(),
                                     Optional.empty(),
                                     S3Service.DEFAULT),
                             new BackupProgressPrinter(new PrintWriter(new StringWriter())));

@@ -494,6 +494,28 @@ class TieredRestoreTest {
         assertThat(run(source, restore).out()).containsPattern("old-0 +0 +30");
     }
 
+    @Test
+    void restoresUploadedRecordsAsOfATimeBeforeTheirDeletion() {
+        for (int i = 0; i < 2; i++) {
+            fill("orders", 0, 10);
+            upload(source, "orders");
+        }
+        var expected = dump(source.address(), "orders").subList(0, 20);
+        long beforeMs = System.currentTimeMillis();
+        // The store's times have whole seconds.
+        await("the next second").until(() -> System.currentTimeMillis() / 1000 > beforeMs / 1000);
+        run(source, "topic delete-records orders --before 15");
+        fill("orders", 0, 1);
+        upload(source, "orders");
+        var restore = "backup restore " + tiered.url() + endpoint + " --topic " + labelWithId();
+
+        run(source, restore + " --as old --as-of " + beforeMs);
+
+        assertThat(dump(source.address(), "old")).containsAll(expected);
+        assertThat(attempt(source, restore + " --as older --as-of 2020-01-01T00:00:00Z").err())
+                .contains("no manifest from before");
+    }
+
     private String labelWithId() {
         return "orders@" + keys("/data/").getFirst().split("/", -1)[1].substring(0, 8);
     }

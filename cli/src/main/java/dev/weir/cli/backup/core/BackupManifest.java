@@ -35,6 +35,7 @@ import java.util.stream.Collectors;
 ///   cluster did not provide it
 /// @param schemas the copy of the schema registry; null if the registry was unused or skipped
 /// @param tieredSource where the records of tiered topics are; null if no run has left them out
+/// @param omissions what else the last run may have left out; null if nothing
 public record BackupManifest(
         String clusterId,
         int run,
@@ -45,7 +46,8 @@ public record BackupManifest(
         @Nullable HeldOffsets heldOffsets,
         @Nullable String position,
         @Nullable SchemaBackup schemas,
-        @Nullable TieredSource tieredSource) {
+        @Nullable TieredSource tieredSource,
+        @Nullable Omissions omissions) {
     /// Creates a manifest without ACLs and quotas.
     public BackupManifest(
             String clusterId,
@@ -53,7 +55,7 @@ public record BackupManifest(
             long createdAtMs,
             List<TopicBackup> topics,
             Map<String, Map<String, String>> groupConfigs) {
-        this(clusterId, run, createdAtMs, topics, groupConfigs, null, null, null, null, null);
+        this(clusterId, run, createdAtMs, topics, groupConfigs, null, null, null, null, null, null);
     }
 
     public BackupManifest {
@@ -65,6 +67,7 @@ public record BackupManifest(
                                         .thenComparing(each -> !each.isFormer()))
                         .toList();
         groupConfigs = Collections.unmodifiableMap(new TreeMap<>(groupConfigs));
+        omissions = Omissions.NONE.equals(omissions) ? null : omissions;
     }
 
     /// Returns the state before the first run.
@@ -84,7 +87,8 @@ public record BackupManifest(
                 heldOffsets,
                 next,
                 schemas,
-                tieredSource);
+                tieredSource,
+                omissions);
     }
 
     /// Returns a copy without schemas.
@@ -99,7 +103,18 @@ public record BackupManifest(
                 heldOffsets,
                 position,
                 null,
-                tieredSource);
+                tieredSource,
+                omissions);
+    }
+
+    /// Returns why ACLs may have hidden topics or groups from the last run, or null.
+    public @Nullable String hidden() {
+        return omissions == null ? null : omissions.hidden();
+    }
+
+    /// Returns whether the backup may have only part of a committed transaction.
+    public boolean maySplitTransactions() {
+        return omissions != null && omissions.maySplitTransactions();
     }
 
     /// Returns the number of schema versions in the backup.
@@ -107,9 +122,11 @@ public record BackupManifest(
         return schemas == null ? 0 : schemas.versions();
     }
 
-    /// Returns the latest version of each topic, by topic ID.
+    /// Returns the latest version of each topic, by topic ID. A version with removed records does
+    /// not count, because it is not a state that the cluster had.
     public Map<String, TopicBackup> latestById() {
         return topics.stream()
+                .filter(each -> !each.isRemoved())
                 .collect(Collectors.toMap(TopicBackup::id, each -> each, (_, later) -> later));
     }
 
@@ -119,6 +136,16 @@ public record BackupManifest(
                 .flatMap(topic -> topic.partitions().stream())
                 .flatMap(partition -> partition.segments().stream())
                 .toList();
+    }
+
+    /// Returns the size of the segments. Those that several versions share count once.
+    public long sizeBytes() {
+        return segments().stream()
+                .collect(Collectors.toMap(BackupSegment::file, BackupSegment::sizeBytes, Math::max))
+                .values()
+                .stream()
+                .mapToLong(Long::longValue)
+                .sum();
     }
 
     /// Returns a copy with other topics, whose group offsets are not held.
@@ -133,7 +160,8 @@ public record BackupManifest(
                 null,
                 position,
                 schemas,
-                tieredSource);
+                tieredSource,
+                omissions);
     }
 
     /// Returns the names of the groups that have offsets in the backup.
@@ -179,7 +207,8 @@ public record BackupManifest(
                 heldOffsets,
                 position,
                 schemas,
-                tieredSource);
+                tieredSource,
+                omissions);
     }
 
     /// Returns a copy with another group configuration, and other ACLs and quotas.
@@ -196,6 +225,7 @@ public record BackupManifest(
                 heldOffsets,
                 position,
                 schemas,
-                tieredSource);
+                tieredSource,
+                omissions);
     }
 }

@@ -21,12 +21,16 @@ import java.util.List;
 ///   mark its input as consumed although the results are missing
 /// @param schemaFailure why the last run could not read the schema registry; otherwise null
 /// @param hasStaleSchemas whether the cluster could not confirm that it served the latest schemas
+/// @param hidden why ACLs may have hidden topics or groups from the last run; otherwise null
+/// @param maySplitTransactions whether the backup may have only part of a committed transaction
 public record BackupShortfall(
         List<Entry> missing,
         @Nullable HeldOffsets heldOffsets,
         List<String> offsetsAheadOf,
         @Nullable String schemaFailure,
-        boolean hasStaleSchemas) {
+        boolean hasStaleSchemas,
+        @Nullable String hidden,
+        boolean maySplitTransactions) {
     private static final int MAX_DESCRIBED_RANGES = 20;
 
     /// A missing range of one partition.
@@ -85,30 +89,59 @@ public record BackupShortfall(
                         .map(TopicBackup::name)
                         .toList(),
                 schemas == null ? null : schemas.failure(),
-                schemas != null && schemas.isStale());
+                schemas != null && schemas.isStale(),
+                manifest.hidden(),
+                manifest.maySplitTransactions());
     }
 
-    /// Returns whether a failure kept records, schemas or group offsets out of the backup, or the
-    /// group offsets may be ahead of its records.
+    /// Returns a copy for an operator who has named the topics, and thus expects no others.
+    public BackupShortfall ofNamedTopics() {
+        return new BackupShortfall(
+                missing,
+                heldOffsets,
+                offsetsAheadOf,
+                schemaFailure,
+                hasStaleSchemas,
+                null,
+                maySplitTransactions);
+    }
+
+    /// Returns whether a failure kept records, schemas or group offsets out of the backup, ACLs
+    /// may have, or the group offsets may be ahead of its records.
     public boolean isIncomplete() {
         return missing.stream().anyMatch(each -> each.range.isFailure())
                 || !offsetsAheadOf.isEmpty()
                 || schemaFailure != null
+                || hidden != null
                 || (heldOffsets != null && heldOffsets.failure() != null);
     }
 
     /// Returns `incomplete` if [#isIncomplete], `behind` if open transactions or unselected topics
-    /// have left something to a later run or the schemas may be stale, and otherwise `complete`.
+    /// have left something to a later run, a transaction may be split or the schemas may be stale,
+    /// and otherwise `complete`.
     public String status() {
         if (isIncomplete()) {
             return "incomplete";
         }
-        return missing.isEmpty() && heldOffsets == null && !hasStaleSchemas ? "complete" : "behind";
+        return missing.isEmpty() && heldOffsets == null && !hasStaleSchemas && !maySplitTransactions
+                ? "complete"
+                : "behind";
     }
 
     /// Returns one line for each of the first missing ranges, and the state of the group offsets.
     public List<String> describe() {
         var lines = new ArrayList<String>();
+        if (hidden != null) {
+            lines.add(
+                    "topics or groups may be missing, because %s: back up as a super user, name the topics with --topic, or leave out the hidden ones with --exclude"
+                            .formatted(hidden));
+        }
+        if (maySplitTransactions) {
+            lines.add(
+                    "the backup may have only part of a transaction, which consumers would receive"
+                            + " as committed after a restore: a later run adds the rest; to avoid"
+                            + " this, pause the transactional producers during a run");
+        }
         if (schemaFailure != null) {
             lines.add(
                     "the schemas could not be read, so restored records may not decode: "

@@ -3,12 +3,16 @@ package dev.weir.cli.backup.core;
 
 import dev.weir.common.StableConstants;
 
-/// Explains why a backup still keeps an older copy of a topic: either the topic was deleted, or the
-/// cluster may have lost records that the copy contains.
+import org.jspecify.annotations.Nullable;
+
+import java.util.List;
+
+/// Explains why a backup keeps a copy of a topic that differs from the cluster's.
 ///
-/// @param sequence a number, starting at 1, that tells older copies apart if they have the same
-///   topic name and were written by the same run of `weir backup create`
-public record FormerVersion(Cause cause, int sequence) {
+/// @param sequence a number, starting at 1, that tells versions apart whose labels would otherwise
+///   be equal
+/// @param removals for [Cause#REMOVED], the removed records, oldest first; otherwise null
+public record FormerVersion(Cause cause, int sequence, @Nullable List<Removal> removals) {
 
     /// The event that ended a version.
     @StableConstants
@@ -16,6 +20,22 @@ public record FormerVersion(Cause cause, int sequence) {
         /// The topic was deleted.
         DELETED,
         /// The cluster has lost records of this version, or may have.
-        DIVERGED
+        DIVERGED,
+        /// DeleteRecords or a shortened retention removed the first records of this version.
+        REMOVED
+    }
+
+    public FormerVersion {
+        removals = removals == null ? null : List.copyOf(removals);
+    }
+
+    /// Describes a deleted or diverged version.
+    public FormerVersion(Cause cause, int sequence) {
+        this(cause, sequence, null);
+    }
+
+    /// Returns a copy with another sequence number.
+    public FormerVersion numbered(int newSequence) {
+        return new FormerVersion(cause, newSequence, removals);
     }
 }

@@ -131,6 +131,22 @@ public record PartitionBackup(
                 without(0, offset));
     }
 
+    /// Undoes [#startingAt]: returns this partition with the records of an earlier state, from
+    /// `offset` (inclusive) on. Requires that this one [has the other records][#hasRecordsOf].
+    public PartitionBackup precededBy(PartitionBackup old, long offset) {
+        var files = segments.stream().map(BackupSegment::file).collect(Collectors.toSet());
+        var earlier = old.startingAt(offset);
+        var all = new ArrayList<>(earlier.segments);
+        all.removeIf(each -> files.contains(each.file()));
+        all.addAll(segments);
+        var ranges =
+                new ArrayList<>(
+                        earlier.without(Math.min(earlier.endOffset, logStartOffset), Long.MAX_VALUE));
+        ranges.addAll(missingRanges());
+        return new PartitionBackup(
+                offset, endOffset, all, lastBatch, syncedAtMs, divergences, null, ranges);
+    }
+
     /// Drops all records, so that the partition is copied again.
     public PartitionBackup cleared(long nowMs) {
         return new PartitionBackup(0, 0, List.of(), null, nowMs, divergences);

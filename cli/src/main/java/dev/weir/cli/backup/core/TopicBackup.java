@@ -10,11 +10,12 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 
 /// One copy of a topic in a backup: its configuration, records and consumer group offsets.
 ///
 /// A backup normally holds only the latest copy of a topic. If the topic is deleted, or the cluster
-/// loses records that were already backed up, the existing copy is kept as a *former version*.
+/// loses or deletes records that were already backed up, they are kept in a *former version*.
 ///
 /// @param id the topic's ID in the source cluster, as 32 hexadecimal digits
 /// @param run the number of the run of `weir backup create` that wrote this copy
@@ -30,6 +31,7 @@ import java.util.TreeMap;
 ///   release of Weir wrote this copy
 /// @param tiered true if the records are in the source cluster's bucket instead of the backup's
 ///   segments; otherwise null
+/// @param earlierRetention null unless the topic's retention was recently shortened
 public record TopicBackup(
         String name,
         String id,
@@ -42,7 +44,8 @@ public record TopicBackup(
         List<PartitionBackup> partitions,
         Map<String, Map<Integer, CommittedOffset>> groups,
         @Nullable FormerVersion former,
-        @Nullable Boolean tiered) {
+        @Nullable Boolean tiered,
+        @Nullable EarlierRetention earlierRetention) {
 
     /// The `run` of a tiered topic that a restore has found only in the source cluster's bucket.
     public static final int NO_RUN = 0;
@@ -71,6 +74,7 @@ public record TopicBackup(
                 partitions,
                 groups,
                 null,
+                null,
                 null);
     }
 
@@ -83,7 +87,8 @@ public record TopicBackup(
 
     /// Returns the name by which `--topic` selects this version: `orders` for the current one, and
     /// `orders@3` for a former one that run 3 wrote. A second former version of that run is
-    /// `orders@3.2`. One that no run wrote has the start of its ID instead.
+    /// `orders@3.2`. One that no run wrote has the start of its ID instead, and one with removed
+    /// records is `orders@removed`.
     public String label() {
         if (!isFormer) {
             return name;
@@ -93,7 +98,7 @@ public record TopicBackup(
         }
         return name
                 + "@"
-                + run
+                + (isRemoved() ? "removed" : String.valueOf(run))
                 + (former == null || former.sequence() == 1 ? "" : "." + former.sequence());
     }
 
@@ -105,6 +110,67 @@ public record TopicBackup(
     /// Returns whether this is a former version with records that the cluster may have lost.
     public boolean isDiverged() {
         return former != null && former.cause() == FormerVersion.Cause.DIVERGED;
+    }
+
+    /// Returns whether this version keeps records that DeleteRecords or a shortened retention has
+    /// removed from the cluster. It is also true for a renamed copy of such a version.
+    public boolean isRemoved() {
+        return !removals().isEmpty();
+    }
+
+    /// Returns the removed records that this version keeps, oldest first.
+    public List<Removal> removals() {
+        var removals = former == null ? null : former.removals();
+        return removals == null ? List.of() : removals;
+    }
+
+    /// Returns when the last of the [#removals] expires, in milliseconds since the Unix epoch.
+    public long keptUntilMs() {
+        return removals().getLast().keptUntilMs();
+    }
+
+    /// Returns how many offsets between the [#removals] were removed before a run had copied them.
+    public long uncopiedOffsets() {
+        return removals().stream().mapToLong(Removal::uncopiedOffsets).sum();
+    }
+
+    /// Returns whether this is a later state of the same copy, which has all records of `old` except
+    /// those below its log start offsets.
+    public boolean continues(TopicBackup old) {
+        return isTiered() == old.isTiered()
+                && partitions.size() >= old.partitions.size()
+                && IntStream.range(0, old.partitions.size())
+                        .allMatch(i -> partitions.get(i).hasRecordsOf(old.partitions.get(i)));
+    }
+
+    /// Returns the retention that the topic had in the source cluster.
+    public Retention retention() {
+        var effective = new TreeMap<>(inheritedConfigs);
+        effective.putAll(configs);
+        return Retention.of(effective);
+    }
+
+    /// Returns the longer of the topic's retention and its [#earlierRetention].
+    public Retention longestRetention() {
+        return earlierRetention == null ? retention() : retention().max(earlierRetention.limits());
+    }
+
+    /// Returns a copy with another [#earlierRetention].
+    public TopicBackup withEarlierRetention(@Nullable EarlierRetention earlier) {
+        return new TopicBackup(
+                name,
+                id,
+                run,
+                capturedAtMs,
+                isFormer,
+                replicationFactor,
+                configs,
+                inheritedConfigs,
+                partitions,
+                groups,
+                former,
+                tiered,
+                earlier);
     }
 
     /// Returns the value that a configuration key had in the source cluster.
@@ -161,7 +227,8 @@ public record TopicBackup(
                 newPartitions,
                 groups,
                 former,
-                tiered);
+                tiered,
+                earlierRetention);
     }
 
     /// Returns a copy with these group offsets. An offset beyond its partition's end is lowered to
@@ -192,7 +259,8 @@ public record TopicBackup(
                 partitions,
                 capped,
                 former,
-                tiered);
+                tiered,
+                earlierRetention);
     }
 
     /// Returns whether the records are in the source cluster's bucket.
@@ -214,7 +282,8 @@ public record TopicBackup(
                 uploaded,
                 groups,
                 former,
-                true);
+                true,
+                earlierRetention);
     }
 
     /// Returns a copy that is a former version.
@@ -231,7 +300,8 @@ public record TopicBackup(
                 partitions,
                 groups,
                 details,
-                tiered);
+                tiered,
+                earlierRetention);
     }
 
     /// Returns a copy that is restored under another name, and therefore has no group offsets.
@@ -247,7 +317,8 @@ public record TopicBackup(
                 inheritedConfigs,
                 partitions,
                 Map.of(),
-                null,
-                tiered);
+                isRemoved() ? former : null,
+                tiered,
+                earlierRetention);
     }
 }

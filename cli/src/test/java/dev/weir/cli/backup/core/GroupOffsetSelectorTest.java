@@ -73,6 +73,7 @@ class GroupOffsetSelectorTest {
                         selection.held(),
                         null,
                         null,
+                        null,
                         null);
         return manifest.topics().getFirst().groups().get("job").get(0).offset();
     }

@@ -60,7 +60,8 @@ class TieredGroupOffsetsTest {
                         selection.held(),
                         null,
                         null,
-                        SOURCE);
+                        SOURCE,
+                        null);
     }
 
     private BackupManifest restore(long remoteEnd) {
