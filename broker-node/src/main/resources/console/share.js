@@ -150,19 +150,13 @@ const COMMON_SETTINGS = [
   "share.retry.backoff.ms",
   "share.ordering",
 ];
-// The API reports one default for these keys, but the default that applies depends on the worker's protocol.
-const DEFAULTS_BY_PROTOCOL = {
-  "share.auto.offset.reset": "earliest (Kafka: latest)",
-  "share.isolation.level": "read_committed (Kafka: read_uncommitted)",
-  "share.retry.backoff.ms": "1 s (Kafka: none)",
-};
 const isOverride = config => config.source === "CONFIG_SOURCE_GROUP";
 
 function SettingRow({ config }) {
   const text = configText(config);
   return html`<tr><th scope="row" class="assignment" title=${config.description}>${config.name}</th>
     <td class="n setting">
-      ${isOverride(config) ? html`<b>${text}</b>` : (DEFAULTS_BY_PROTOCOL[config.name] ?? text)}</td>
+      ${isOverride(config) ? html`<b>${text}</b>` : text}${config.note ? ` (${config.note})` : ""}</td>
     <td class="muted wide-only">${isOverride(config) ? "this group" : "default"}</td></tr>`;
 }
 

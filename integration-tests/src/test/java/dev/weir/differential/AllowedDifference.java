@@ -312,6 +312,8 @@ enum AllowedDifference {
                             && d.weir().asText().equals("268435456");
             case "consumer.heartbeat.interval.ms" ->
                     d.kafka().asText().equals("5000") && d.weir().asText().equals("3000");
+            case "share.delivery.count.limit" ->
+                    d.kafka().asText().equals("5") && d.weir().asText().equals("2147483647");
             case "consumer.assignment.interval.ms" ->
                     d.path().endsWith("source") && d.kafka().asInt() == 4 && d.weir().asInt() == 5;
 

@@ -120,13 +120,13 @@ public final class BrokerCommand extends Subcommand.Group {
                 out().println(json(configs));
                 return;
             }
-            configs.forEach(
-                    config ->
-                            out().println(
-                                            config.getName()
-                                                    + "="
-                                                    + ConfigUnit.describe(
-                                                            config.getName(), displayed(config))));
+            for (var config : configs) {
+                out().printf(
+                                "%s=%s%s%n",
+                                config.getName(),
+                                ConfigUnit.describe(config.getName(), displayed(config)),
+                                config.getNote().isEmpty() ? "" : " (" + config.getNote() + ")");
+            }
         }
 
         private static String displayed(ConfigEntry config) {
@@ -200,6 +200,7 @@ public final class BrokerCommand extends Subcommand.Group {
         }
 
         private void report(AlterConfigsResponse response) {
+            ConfigFormatter.warnAboutDeviations(configs, err());
             if (isJsonOutput()) {
                 out().println(
                                 JsonBuilder.object()

@@ -64,6 +64,7 @@ public final class ClusterConfigCommand extends ClientCommand {
             if (response.isEmpty()) {
                 return;
             }
+            ConfigFormatter.warnAboutDeviations(configs, err());
             json.put("deletionPlan", ConfigChangeConfirmer.json(response.get().getDeletionPlan()));
         }
         var values = client.admin().describeConfigs(scope).getConfigsList();

@@ -33,7 +33,7 @@ final class GroupConfigCommand extends ClientCommand {
     @Option(
             names = "--config",
             paramLabel = "KEY=VALUE",
-            description = "Set a key; see docs/guides/groups.md.")
+            description = "Set a key; see docs/reference/configuration.md.")
     private Map<String, String> configs = new LinkedHashMap<>();
 
     @Option(
@@ -44,7 +44,7 @@ final class GroupConfigCommand extends ClientCommand {
 
     @Override
     protected String invalidConfigHint() {
-        return "docs/guides/groups.md lists the keys";
+        return "docs/reference/configuration.md#group-configuration lists the keys and their ranges";
     }
 
     @Override
@@ -52,12 +52,23 @@ final class GroupConfigCommand extends ClientCommand {
         var scope = new ConfigResource.Group(group);
         if (!configs.isEmpty() || !removed.isEmpty()) {
             client.admin().alterConfigs(scope, configs, removed);
+            ConfigFormatter.warnAboutDeviations(configs, err());
         }
         var values = client.admin().describeConfigs(scope).getConfigsList();
         if (isJsonOutput()) {
             var json = JsonBuilder.object();
-            values.forEach(value -> json.put(value.getName(), value.getValue()));
-            out().println(JsonBuilder.object().put("group", group).put("configs", json));
+            var notes = JsonBuilder.object();
+            for (var value : values) {
+                json.put(value.getName(), value.getValue());
+                if (!value.getNote().isEmpty()) {
+                    notes.put(value.getName(), value.getNote());
+                }
+            }
+            out().println(
+                            JsonBuilder.object()
+                                    .put("group", group)
+                                    .put("configs", json)
+                                    .put("notes", notes));
             return;
         }
         ConfigFormatter.table(values).print(out());

@@ -76,6 +76,7 @@ public record ConfigResolver(ClusterImage image, int nodeId, Map<String, String>
     private ResolvedValue configured(ConfigKey key, UUID topicId, int replicationFactor) {
         var resolved =
                 explicitValue(new ConfigScope.Topic(topicId), key, Source.TOPIC)
+                        .or(() -> timestampDifference(key, topicId))
                         .orElseGet(
                                 () ->
                                         ignoresInherited(key, topicId)
@@ -88,6 +89,18 @@ public record ConfigResolver(ClusterImage image, int nodeId, Map<String, String>
                                 TopicReplicationConfig.defaultMinInsync(replicationFactor)),
                         Source.DEFAULT)
                 : resolved;
+    }
+
+    /// Returns the topic's `message.timestamp.difference.max.ms` if it stands in for `key`. The
+    /// source is not `TOPIC`, because a client could not remove the value under this key.
+    private Optional<ResolvedValue> timestampDifference(ConfigKey key, UUID topicId) {
+        if (!key.equals(ConfigKeys.TIMESTAMP_BEFORE_MAX_MS)
+                && !key.equals(ConfigKeys.TIMESTAMP_AFTER_MAX_MS)) {
+            return Optional.empty();
+        }
+        var scope = new ConfigScope.Topic(topicId);
+        return explicitValue(scope, ConfigKeys.TIMESTAMP_DIFFERENCE_MAX_MS, Source.DEFAULT)
+                .filter(value -> value.number() != Long.MAX_VALUE);
     }
 
     /// A tiered topic does not inherit compaction, which cannot reach its uploaded records.

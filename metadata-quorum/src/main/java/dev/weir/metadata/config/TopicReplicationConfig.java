@@ -3,9 +3,11 @@ package dev.weir.metadata.config;
 
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigScope;
-import dev.weir.metadata.image.BrokersImage;
+import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ConfigsImage;
 
+import java.util.List;
+import java.util.TreeSet;
 import java.util.UUID;
 
 /// Resolves the replication settings of topics. The result is the same on every node.
@@ -19,10 +21,18 @@ public final class TopicReplicationConfig {
     private TopicReplicationConfig() {}
 
     /// Returns the replication factor of a new topic when neither the request nor the node's
-    /// configuration has one: 3, or the number of brokers that can take replicas if that is lower,
-    /// and at least 1. Fenced brokers count.
-    public static int defaultReplicationFactor(BrokersImage brokers) {
-        return Math.clamp(brokers.assignable().size(), 1, DEFAULT_REPLICATION_FACTOR);
+    /// configuration has one: 3, or the number of the cluster's nodes if that is lower, and at
+    /// least 1.
+    ///
+    /// A topic keeps its factor, so a passing condition must not lower it. Nodes therefore count
+    /// while they are down or have no working disk, and so do the initial voters that have not
+    /// started yet. Only a node that is leaving the cluster does not count.
+    public static int defaultReplicationFactor(ClusterImage image) {
+        var brokers = image.brokers();
+        var nodes = new TreeSet<>(brokers.byId().keySet());
+        nodes.addAll(TopicDefaults.awaitedNodes(image).orElse(List.of()));
+        nodes.removeIf(node -> brokers.membership(node).isLeaving());
+        return Math.clamp(nodes.size(), 1, DEFAULT_REPLICATION_FACTOR);
     }
 
     /// Returns the minimum ISR size for `acks=all`: the topic's or the cluster's setting, or else a

@@ -121,7 +121,7 @@ class ConfigKeysTest {
 
     @Test
     void acceptsIgnoredKafkaConfigsUnlessValueIsUnsupported() {
-        assertThat(ConfigKeys.validate(TOPIC_SCOPE, "compression.type", "lz4")).isEmpty();
+        assertThat(ConfigKeys.validate(TOPIC_SCOPE, "segment.jitter.ms", "5")).isEmpty();
         assertThat(ConfigKeys.validate(TOPIC_SCOPE, "min.cleanable.dirty.ratio", "0.01")).isEmpty();
         assertThat(ConfigKeys.validate(TOPIC_SCOPE, "min.cleanable.dirty.ratio", "2")).isPresent();
         assertThat(

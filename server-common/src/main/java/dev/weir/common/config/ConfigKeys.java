@@ -254,6 +254,18 @@ public final class ConfigKeys {
                             + " earlier timestamp are rejected. Set it to `retention.ms` to avoid"
                             + " acknowledging records that retention would delete immediately.");
 
+    /// Kafka 3's single limit for timestamps in both directions, which KIP-937 has replaced.
+    public static final ConfigKey TIMESTAMP_DIFFERENCE_MAX_MS =
+            new ConfigKey(
+                    "message.timestamp.difference.max.ms",
+                    new ConfigKey.Type.WholeNumber(0, Long.MAX_VALUE),
+                    "ms",
+                    Long.toString(Long.MAX_VALUE),
+                    false,
+                    Set.of(ConfigKey.Level.TOPIC),
+                    "Unless it is unlimited, the value of `message.timestamp.before.max.ms` and"
+                            + " `message.timestamp.after.max.ms` if the topic does not set them.");
+
     /// The maximum size of a record batch.
     public static final ConfigKey MAX_MESSAGE_BYTES =
             new ConfigKey(
@@ -276,7 +288,8 @@ public final class ConfigKeys {
                     "false",
                     false,
                     Set.of(ConfigKey.Level.TOPIC),
-                    "Whether share groups may write their dead letters to the topic.");
+                    "Whether share groups may write their dead letters to the topic. A dead letter"
+                            + " is accepted whatever the topic's `max.message.bytes`.");
 
     /// Bounds how long the committed offsets of an empty group are kept.
     public static final ConfigKey OFFSETS_RETENTION_MS =
@@ -422,6 +435,7 @@ public final class ConfigKeys {
                         TIMESTAMP_TYPE,
                         TIMESTAMP_AFTER_MAX_MS,
                         TIMESTAMP_BEFORE_MAX_MS,
+                        TIMESTAMP_DIFFERENCE_MAX_MS,
                         MAX_MESSAGE_BYTES,
                         DEAD_LETTER_ENABLE,
                         OFFSETS_RETENTION_MS,
@@ -435,6 +449,9 @@ public final class ConfigKeys {
                         LEADER_DRAIN,
                         LEADER_IMBALANCE_CHECK_INTERVAL_SECONDS,
                         LEADER_IMBALANCE_PER_BROKER_PERCENTAGE)) {
+            BY_NAME.put(key.name(), key);
+        }
+        for (var key : CompressionConfigKeys.ALL) {
             BY_NAME.put(key.name(), key);
         }
         for (var key : TieringConfigKeys.ALL) {
@@ -474,6 +491,25 @@ public final class ConfigKeys {
     /// Returns whether a key is one of [#ignored].
     public static boolean isIgnored(String name) {
         return IgnoredKafkaConfigs.key(name).isPresent();
+    }
+
+    /// Returns how a setting of any scope differs from what is in force, such as `no effect` or
+    /// `treated as 32MiB`, or empty if it applies as it is or is invalid.
+    public static Optional<String> describeDeviation(String name, String value) {
+        if (isIgnored(name) || GroupConfigKeys.isIgnored(name) || isIgnoredFlushCount(name, value)) {
+            return Optional.of("no effect");
+        }
+        return key(name)
+                .filter(_ -> isClamped(name, value))
+                .map(key -> effectiveValue(key, Long.parseLong(value)))
+                .map(bytes -> "treated as " + ConfigUnit.BYTES.format(bytes));
+    }
+
+    private static boolean isIgnoredFlushCount(String name, String value) {
+        return name.equals(FLUSH_MESSAGES.name())
+                && FLUSH_MESSAGES.validate(value).isEmpty()
+                && Long.parseLong(value) != 1
+                && Long.parseLong(value) != Long.MAX_VALUE;
     }
 
     /// Returns whether a key controls only the placement of leaders and replicas or the speed of
@@ -542,7 +578,11 @@ public final class ConfigKeys {
     public static Optional<String> validate(ConfigKey.Level level, String key, String value) {
         var found = key(key).or(() -> GroupConfigKeys.key(key));
         if (found.isEmpty()) {
-            var suggestion = NameSuggester.suggest(key, BY_NAME.keySet());
+            Collection<String> names =
+                    level == ConfigKey.Level.GROUP
+                            ? GroupConfigKeys.all().stream().map(ConfigKey::name).toList()
+                            : BY_NAME.keySet();
+            var suggestion = NameSuggester.suggest(key, names);
             return Optional.of(
                     "there is no configuration key '"
                             + sanitize(key)

@@ -2,6 +2,7 @@
 package dev.weir.common.config;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -12,6 +13,9 @@ import java.util.regex.Pattern;
 /// outlive its deletion. The keys of streams groups are stored and returned, but have no effect,
 /// because Weir has no such groups.
 public final class GroupConfigKeys {
+
+    /// What is shown as the [#SHARE_DELIVERY_COUNT_LIMIT] of a group that has no limit.
+    public static final String NO_DELIVERY_LIMIT = "none";
 
     private static final String UNUSED = "Stored for compatibility with Kafka. It has no effect.";
 
@@ -65,19 +69,22 @@ public final class GroupConfigKeys {
                     new ConfigKey.Type.Regex(
                             "latest|earliest|by_duration:P[0-9DTHMS.]{1,40}",
                             "latest, earliest or by_duration:PnDTnHnMnS"),
-                    "latest",
-                    "Where a share group starts in a topic. If it is not set and a "
-                            + "gRPC worker reads first, the group starts at the earliest "
-                            + "record.");
+                    "earliest",
+                    "Where a share group starts in a topic. If it is not set and a Kafka consumer"
+                            + " reads first, it is `latest`.");
 
-    /// The number of deliveries after which a record is given up.
+    /// The number of deliveries after which a record is given up. The default applies only to a
+    /// group with a dead-letter topic.
     public static final ConfigKey SHARE_DELIVERY_COUNT_LIMIT =
             number(
                     "share.delivery.count.limit",
                     2,
                     Integer.MAX_VALUE,
                     5,
-                    "The number of deliveries after which a record is given up.");
+                    "The number of deliveries after which a record is given up. The default applies"
+                        + " only to a group with a dead-letter topic. Without one, the limit is"
+                        + " `none` unless it is set, and a failing record is retried until a worker"
+                        + " accepts or rejects it.");
 
     /// The heartbeat interval of the members of a share group.
     public static final ConfigKey SHARE_HEARTBEAT_INTERVAL_MS =
@@ -93,10 +100,10 @@ public final class GroupConfigKeys {
             text(
                     "share.isolation.level",
                     new ConfigKey.Type.Choice(List.of("read_committed", "read_uncommitted")),
-                    "read_uncommitted",
-                    "Whether a share group receives the records of open and aborted "
-                            + "transactions. If it is not set and a gRPC worker reads a topic "
-                            + "first, it does not.");
+                    "read_committed",
+                    "Whether a share group receives the records of open and aborted transactions."
+                            + " If it is not set and a Kafka consumer reads a topic first, it is"
+                            + " `read_uncommitted`.");
 
     /// The most records of a partition that are acquired at once.
     public static final ConfigKey SHARE_MAX_RECORD_LOCKS =
@@ -184,7 +191,7 @@ public final class GroupConfigKeys {
                     new ConfigKey.Type.Regex("[a-zA-Z0-9._-]{0,249}", "a topic name"),
                     "",
                     "The topic for records that are rejected or reach the delivery "
-                            + "limit. Without one, they are skipped and counted.");
+                            + "limit. Without one, such records are discarded and counted.");
 
     /// Whether a dead letter contains the record's key, value and headers.
     public static final ConfigKey DEAD_LETTER_COPY_RECORD =
@@ -230,6 +237,12 @@ public final class GroupConfigKeys {
                     unused("streams.initial.rebalance.delay.ms", 0, 3_000),
                     unused("streams.num.standby.replicas", 0, 0),
                     unused("streams.session.timeout.ms", 1, 45_000));
+
+    private static final Map<String, String> KAFKA_DEFAULTS =
+            Map.of(
+                    SHARE_AUTO_OFFSET_RESET.name(), "latest",
+                    SHARE_ISOLATION_LEVEL.name(), "read_uncommitted",
+                    SHARE_RETRY_BACKOFF_MS.name(), "0");
 
     private static final Pattern RESET_DURATION =
             Pattern.compile(
@@ -282,6 +295,17 @@ public final class GroupConfigKeys {
                 || name.startsWith("errors.deadletterqueue.")
                 || name.equals(SHARE_ORDERING.name())
                 || name.equals(SHARE_MAX_PENDING_RECORDS.name());
+    }
+
+    /// Returns the default for Kafka's consumers, or empty if it equals the key's default, which is
+    /// that for gRPC workers.
+    public static Optional<String> kafkaDefault(String name) {
+        return Optional.ofNullable(KAFKA_DEFAULTS.get(name));
+    }
+
+    /// Returns whether this is a key that can be set and read, but has no effect.
+    public static boolean isIgnored(String name) {
+        return key(name).filter(key -> key.doc().equals(UNUSED)).isPresent();
     }
 
     /// Returns all keys, starting with those that take effect.

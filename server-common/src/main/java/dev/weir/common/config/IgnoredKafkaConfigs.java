@@ -15,7 +15,8 @@ import java.util.TreeMap;
 /// effect.
 ///
 /// They exist for tools that manage topics declaratively, which set a key, read it back, and start
-/// over if it is missing. A value that would promise behavior that Weir lacks is rejected.
+/// over if it is missing. Only keys that tune Kafka's implementation belong here. A key that changes
+/// which records are accepted or how they are stored must be applied, or its value rejected.
 final class IgnoredKafkaConfigs {
 
     private static final long UNLIMITED = Long.MAX_VALUE;
@@ -27,14 +28,6 @@ final class IgnoredKafkaConfigs {
     private static final TreeMap<String, ConfigKey> BY_NAME = new TreeMap<>();
 
     static {
-        addTopicKey(
-                "compression.type",
-                choice("producer", "uncompressed", "none", "gzip", "snappy", "lz4", "zstd"),
-                "producer",
-                "Batches keep the compression that the producer chose.");
-        addTopicKey("compression.gzip.level", number(-1, 9), "-1", "See `compression.type`.");
-        addTopicKey("compression.lz4.level", number(1, 17), "9", "See `compression.type`.");
-        addTopicKey("compression.zstd.level", number(-131_072, 22), "3", "See `compression.type`.");
         addTopicKey(
                 "unclean.leader.election.enable",
                 choice("false"),
@@ -49,13 +42,8 @@ final class IgnoredKafkaConfigs {
                 "flush.ms",
                 number(0, UNLIMITED),
                 String.valueOf(UNLIMITED),
-                "`durability` determines when records are flushed.");
-        addTopicKey(
-                "message.timestamp.difference.max.ms",
-                number(0, UNLIMITED),
-                String.valueOf(UNLIMITED),
-                "Use `message.timestamp.before.max.ms` and `message.timestamp.after.max.ms`"
-                        + " instead.");
+                "`durability` determines when records are flushed; with its default, before they"
+                        + " are acknowledged.");
         addTopicKey(
                 "message.format.version",
                 new ConfigKey.Type.Regex("[0-9A-Za-z.-]{1,32}", "a version"),

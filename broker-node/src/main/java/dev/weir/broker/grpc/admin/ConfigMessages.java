@@ -34,6 +34,7 @@ final class ConfigMessages {
                                         .setDescription(value.description())
                                         .setDynamic(value.isDynamic())
                                         .setSensitive(value.isSensitive())
+                                        .setNote(value.note())
                                         .build())
                 .toList();
     }

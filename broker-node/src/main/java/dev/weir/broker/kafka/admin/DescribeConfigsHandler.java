@@ -83,8 +83,27 @@ record DescribeConfigsHandler(KafkaClusterView node)
 
     private static List<DescribeConfigsResourceResult> ofGroup(List<EffectiveConfigValue> values) {
         var entries = new ArrayList<DescribeConfigsResourceResult>();
-        values.forEach(value -> entries.add(entry(value, "group." + value.name())));
+        values.forEach(value -> entries.add(entry(forKafka(value), "group." + value.name())));
         return withoutUnsetExtensions(entries);
+    }
+
+    /// Replaces a group's default with the one for Kafka's consumers. Clients parse the delivery
+    /// limit as a number and may write it back, so the absence of a limit is the largest number.
+    private static EffectiveConfigValue forKafka(EffectiveConfigValue value) {
+        boolean isUnlimited =
+                value.name().equals(GroupConfigKeys.SHARE_DELIVERY_COUNT_LIMIT.name())
+                        && value.defaultValue().equals(GroupConfigKeys.NO_DELIVERY_LIMIT);
+        var defaultValue =
+                isUnlimited
+                        ? Integer.toString(Integer.MAX_VALUE)
+                        : GroupConfigKeys.kafkaDefault(value.name()).orElse(value.defaultValue());
+        return new EffectiveConfigValue(
+                value.name(),
+                value.source() == Source.DEFAULT ? defaultValue : value.value(),
+                value.source(),
+                defaultValue,
+                value.description(),
+                value.isDynamic());
     }
 
     /// Omits keys that Kafka lacks and that need a feature level, unless they are set. Some tools

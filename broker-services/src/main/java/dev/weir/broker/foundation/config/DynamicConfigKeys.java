@@ -4,6 +4,7 @@ package dev.weir.broker.foundation.config;
 import dev.weir.common.config.ConfigKey;
 import dev.weir.common.config.ConfigKeys;
 
+import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -27,15 +28,15 @@ final class DynamicConfigKeys {
         return ConfigKeys.validate(ConfigKey.Level.FILE, name, text);
     }
 
-    /// Returns the keys as a Markdown table.
-    static String table() {
+    /// Returns keys as a Markdown table.
+    static String table(Collection<ConfigKey> keys) {
         var table =
                 new StringBuilder(
                         """
                         | key | unit | default | values | scope | description |
                         |---|---|---|---|---|---|
                         """);
-        for (var key : ConfigKeys.all()) {
+        for (var key : keys) {
             var levels =
                     key.levels().stream()
                             .sorted()

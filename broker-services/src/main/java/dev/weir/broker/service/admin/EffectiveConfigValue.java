@@ -12,6 +12,7 @@ import dev.weir.metadata.config.ConfigResolver;
 /// @param isDynamic whether the key can be changed without restarting nodes
 /// @param isSensitive whether the key holds a secret; `value` is then always empty, and `source`
 ///   shows whether it is set
+/// @param note a few words for display if `value` is not in force as it stands, or else empty
 public record EffectiveConfigValue(
         String name,
         String value,
@@ -19,7 +20,8 @@ public record EffectiveConfigValue(
         String defaultValue,
         String description,
         boolean isDynamic,
-        boolean isSensitive) {
+        boolean isSensitive,
+        String note) {
 
     /// Drops the value of a sensitive key, so that no protocol adapter can return it.
     public EffectiveConfigValue {
@@ -34,6 +36,11 @@ public record EffectiveConfigValue(
             String defaultValue,
             String description,
             boolean isDynamic) {
-        this(name, value, source, defaultValue, description, isDynamic, false);
+        this(name, value, source, defaultValue, description, isDynamic, false, "");
+    }
+
+    EffectiveConfigValue withNote(String text) {
+        return new EffectiveConfigValue(
+                name, value, source, defaultValue, description, isDynamic, isSensitive, text);
     }
 }

@@ -70,20 +70,26 @@ public record EffectiveConfigs(BrokerConfig config) {
         return values;
     }
 
-    /// Replaces the formula that is the default of `min.insync.replicas` by its result.
+    /// Replaces the formula that is the default of `min.insync.replicas` by its result, and notes
+    /// if the replication factor limits the value.
     private static EffectiveConfigValue withNumericDefault(
             EffectiveConfigValue value, int replicationFactor) {
         if (!value.name().equals(ConfigKeys.MIN_INSYNC_REPLICAS.name())) {
             return value;
         }
         var majority = Integer.toString(TopicReplicationConfig.defaultMinInsync(replicationFactor));
+        var text = value.source() == Source.DEFAULT ? majority : value.value();
         return new EffectiveConfigValue(
                 value.name(),
-                value.source() == Source.DEFAULT ? majority : value.value(),
+                text,
                 value.source(),
                 majority,
                 value.description(),
-                value.isDynamic());
+                value.isDynamic(),
+                false,
+                Integer.parseInt(text) > replicationFactor
+                        ? "treated as " + replicationFactor + ", the replication factor"
+                        : "");
     }
 
     private static void addIgnoredConfig(
@@ -125,12 +131,39 @@ public record EffectiveConfigs(BrokerConfig config) {
         return !policy.equals(ConfigKeys.COMPACT);
     }
 
-    /// Returns every key of a consumer group.
+    /// Returns every key of a group. Where a default depends on the protocol, the value is that for
+    /// gRPC workers, and the note gives the other.
     List<EffectiveConfigValue> ofGroup(ClusterImage image, String group) {
         var resolver = resolver(image);
-        return GroupConfigKeys.all().stream()
-                .map(key -> value(key, resolver.forGroup(key, group)))
-                .toList();
+        return GroupConfigKeys.all().stream().map(key -> ofGroup(resolver, group, key)).toList();
+    }
+
+    private static EffectiveConfigValue ofGroup(
+            ConfigResolver resolver, String group, ConfigKey key) {
+        var resolved = resolver.forGroup(key, group);
+        boolean isDefault = resolved.source() == Source.DEFAULT;
+        if (key.equals(GroupConfigKeys.SHARE_DELIVERY_COUNT_LIMIT)
+                && resolver.forGroup(GroupConfigKeys.DEAD_LETTER_TOPIC, group).value().isEmpty()) {
+            var none = GroupConfigKeys.NO_DELIVERY_LIMIT;
+            var limit = isDefault ? none : resolved.value();
+            return new EffectiveConfigValue(
+                    key.name(), limit, resolved.source(), none, key.doc(), true);
+        }
+        var value = value(key, resolved);
+        if (key.equals(GroupConfigKeys.SESSION_TIMEOUT_MS)
+                || key.equals(GroupConfigKeys.HEARTBEAT_INTERVAL_MS)) {
+            return value.withNote("only for Kafka's group.protocol=consumer");
+        }
+        if (key.equals(GroupConfigKeys.SHARE_HEARTBEAT_INTERVAL_MS)
+                && 3 * resolved.number()
+                        > resolver.forGroup(GroupConfigKeys.SHARE_SESSION_TIMEOUT_MS, group)
+                                .number()) {
+            return value.withNote("treated as a third of the session timeout");
+        }
+        return GroupConfigKeys.kafkaDefault(key.name())
+                .filter(_ -> isDefault)
+                .map(other -> value.withNote("Kafka consumers: " + other))
+                .orElse(value);
     }
 
     /// Returns every key that can be set cluster-wide.
@@ -151,13 +184,12 @@ public record EffectiveConfigs(BrokerConfig config) {
         var minInsync = ConfigKeys.MIN_INSYNC_REPLICAS;
         int replicationFactor =
                 configuredReplicationFactor()
-                        .orElseGet(
-                                () ->
-                                        TopicReplicationConfig.defaultReplicationFactor(
-                                                image.brokers()));
+                        .orElseGet(() -> TopicReplicationConfig.defaultReplicationFactor(image));
+        // Topics may have more replicas than the default, so no limit is noted.
         values.add(
                 withNumericDefault(
-                        value(minInsync, resolver.forCluster(minInsync)), replicationFactor));
+                                value(minInsync, resolver.forCluster(minInsync)), replicationFactor)
+                        .withNote(""));
         var offsetsRetention = ConfigKeys.OFFSETS_RETENTION_MS;
         values.add(value(offsetsRetention, resolver.forCluster(offsetsRetention)));
         for (var key : ConfigKeys.ignored()) {
@@ -181,7 +213,7 @@ public record EffectiveConfigs(BrokerConfig config) {
     /// Describes `default.replication.factor`, whose default depends on the size of the cluster.
     private EffectiveConfigValue defaultReplicationFactor(ClusterImage image) {
         var key = BrokerConfigKey.DEFAULT_REPLICATION_FACTOR;
-        int derived = TopicReplicationConfig.defaultReplicationFactor(image.brokers());
+        int derived = TopicReplicationConfig.defaultReplicationFactor(image);
         var configured = configuredReplicationFactor();
         return new EffectiveConfigValue(
                 key.name(),
@@ -219,7 +251,9 @@ public record EffectiveConfigs(BrokerConfig config) {
                 resolved.source(),
                 key.defaultText(),
                 key.doc(),
-                true);
+                true,
+                false,
+                ConfigKeys.describeDeviation(key.name(), resolved.value()).orElse(""));
     }
 
     /// Formats lists and maps as in a configuration file, so that they compare with their defaults.
@@ -239,6 +273,6 @@ public record EffectiveConfigs(BrokerConfig config) {
         var defaultText = Objects.requireNonNullElse(key.defaultText(), "");
         var source = text.equalsIgnoreCase(defaultText) ? Source.DEFAULT : Source.FILE;
         return new EffectiveConfigValue(
-                key.name(), text, source, defaultText, key.doc(), false, key.type().isSecret());
+                key.name(), text, source, defaultText, key.doc(), false, key.type().isSecret(), "");
     }
 }

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.foundation.config;
 
+import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.config.GroupConfigKeys;
+
 /// Generates `docs/reference/configuration.md` from the key definitions. [BrokerConfigTest] checks
 /// that the page is up to date.
 final class ConfigurationDocGenerator {
@@ -117,12 +120,32 @@ final class ConfigurationDocGenerator {
                    for a topic setting, the value that retains the most records applies on all brokers.
                 3. The cluster's value, which is set with `weir cluster config --config KEY=VALUE`.
                 4. The value that was read from the configuration files of the initial nodes when the cluster was created (shown with
-                   the source `file`). Later edits to the files have no effect; see
+                   the source `file`). Later edits to the files do not change it; see
                    [topic defaults](../guides/operations.md#topic-defaults).
                 5. The default in the table.
 
                 """);
-        page.append(DynamicConfigKeys.table());
+        page.append(DynamicConfigKeys.table(ConfigKeys.all()));
+        page.append(
+                """
+
+                ## Group configuration
+
+                These keys are set with `weir group config GROUP --config KEY=VALUE`. See
+                [consumer groups](../guides/groups.md#group-configuration) and [work queues](../guides/queues.md#settings).
+
+                """);
+        page.append(DynamicConfigKeys.table(GroupConfigKeys.all()));
+        page.append(
+                """
+
+                ## Kafka keys without effect
+
+                Frameworks and tools send these keys, which tune parts of Kafka that Weir does not have. Weir stores and returns them.
+                Its commands warn when you set one, and its commands and the console show it with the note `no effect`.
+
+                """);
+        page.append(DynamicConfigKeys.table(ConfigKeys.ignored()));
         return page.toString();
     }
 

@@ -5,6 +5,7 @@ import dev.weir.common.config.ConfigScope;
 import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.common.validation.TopicNameValidator;
+import dev.weir.metadata.config.ManualPlacements;
 import dev.weir.metadata.config.TopicReplicationConfig;
 import dev.weir.metadata.controller.core.CommandRejection.Code;
 import dev.weir.metadata.controller.core.ControllerCommand.CreateTopic;
@@ -78,13 +79,19 @@ final class CreateTopicDecider {
         var brokers = context.usableBrokers();
         var replicationFactor =
                 command.replicationFactor()
-                        .orElse(
-                                TopicReplicationConfig.defaultReplicationFactor(
-                                        context.image().brokers()));
+                        .orElse(TopicReplicationConfig.defaultReplicationFactor(context.image()));
         var isPossible =
                 replicationFactor >= 1
                         && replicationFactor <= brokers.size()
                         && DecisionContext.isActive(brokers.getFirst());
+        if (command.replicationFactor().isEmpty()
+                && !brokers.isEmpty()
+                && replicationFactor > brokers.size()) {
+            return ControllerDecision.reject(
+                    Code.INVALID_REPLICATION_FACTOR,
+                    "the default replication factor is %d, but only %d of the cluster's nodes can take replicas, because the others have not started yet or have no working disk; retry when they are ready, or request a lower replication factor"
+                            .formatted(replicationFactor, brokers.size()));
+        }
         if (!isPossible) {
             return rejectReplicationFactor("replication factor " + replicationFactor, context);
         }
@@ -135,6 +142,9 @@ final class CreateTopicDecider {
         records.addAll(partitionRecords(command.topicId(), 0, states));
         var scope = new ConfigScope.Topic(command.topicId());
         command.configs().forEach((key, value) -> records.add(new ConfigSet(scope, key, value)));
+        records.addAll(
+                ManualPlacements.ofNewPartitions(
+                        context.image(), command.topicId(), 0, command.replicaAssignment().size()));
         return ControllerDecision.accept(
                 command.validateOnly() ? List.of() : records,
                 new CommandResult.TopicCreatedOrAltered(

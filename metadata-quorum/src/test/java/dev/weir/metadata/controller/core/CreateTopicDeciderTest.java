@@ -71,6 +71,18 @@ class CreateTopicDeciderTest {
     }
 
     @Test
+    void failedDiskDoesNotLowerTheDefaultReplicationFactor() {
+        var command = command("orders", OptionalInt.empty(), OptionalInt.empty(), Map.of());
+        var failed =
+                ControllerFixtures.live(3)
+                        .with(List.of(new DirectoryFailed(1, ControllerFixtures.directory(1))));
+
+        assertThat(rejectionCode(CreateTopicDecider.decide(command, allLive(failed))))
+                .isEqualTo(Code.INVALID_REPLICATION_FACTOR);
+        assertThat(replicasOf(createTopic("orders", 1, 2), failed)).containsOnly(2, 3);
+    }
+
+    @Test
     void rejectsInvalidNames() {
         var context = allLive(ControllerFixtures.live(1));
 

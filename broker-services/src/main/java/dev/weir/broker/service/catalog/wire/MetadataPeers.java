@@ -80,7 +80,8 @@ public record MetadataPeers(PeerClient peers) {
                 entry.getDefaultValue(),
                 entry.getDescription(),
                 entry.getDynamic(),
-                entry.getSensitive());
+                entry.getSensitive(),
+                entry.getNote());
     }
 
     /// Requests a node's view of the quorum.
