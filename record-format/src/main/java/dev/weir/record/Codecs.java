@@ -3,10 +3,13 @@ package dev.weir.record;
 
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdInputStream;
+import com.github.luben.zstd.ZstdOutputStreamNoFinalizer;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
+import net.jpountz.lz4.LZ4Factory;
 import net.jpountz.lz4.LZ4FrameInputStream;
 import net.jpountz.lz4.LZ4FrameOutputStream;
+import net.jpountz.xxhash.XXHashFactory;
 
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +34,10 @@ import java.util.zip.GZIPOutputStream;
 final class Codecs {
 
     private static final int MAX_POOLED = 4;
+    private static final int LZ4_DEFAULT_LEVEL = 9;
+
+    /// The binary logarithm of the window of zstd's default level, 2 MiB.
+    private static final int ZSTD_MAX_LOG = 21;
 
     /// Idle zstd decompressors. They are pooled because creating one takes longer than
     /// decompressing a small batch.
@@ -59,6 +66,53 @@ final class Codecs {
                                             LZ4FrameOutputStream.FLG.Bits.BLOCK_INDEPENDENCE));
             case ZSTD -> zstd(block, from, length);
         };
+    }
+
+    /// Opens a stream that compresses into `out`, with memory that does not depend on the length of
+    /// its input. The caller must close it.
+    ///
+    /// @param level as in Kafka's `compression.CODEC.level`; ignored by a codec without levels
+    static OutputStream compressing(Compression compression, int level, OutputStream out)
+            throws IOException {
+        return switch (compression) {
+            case NONE -> out;
+            case GZIP -> new LeveledGzipOutputStream(out, level);
+            case SNAPPY -> SnappyFraming.compressing(out);
+            case LZ4 -> lz4(level, out);
+            case ZSTD -> zstd(level, out);
+        };
+    }
+
+    private static final class LeveledGzipOutputStream extends GZIPOutputStream {
+        LeveledGzipOutputStream(OutputStream out, int level) throws IOException {
+            super(out, 8 * 1024);
+            def.setLevel(level);
+        }
+    }
+
+    /// As in Kafka, the default level selects the fast compressor, and any other the thorough one.
+    private static OutputStream lz4(int level, OutputStream out) throws IOException {
+        var factory = LZ4Factory.fastestInstance();
+        return new LZ4FrameOutputStream(
+                out,
+                LZ4FrameOutputStream.BLOCKSIZE.SIZE_64KB,
+                -1,
+                level == LZ4_DEFAULT_LEVEL
+                        ? factory.fastCompressor()
+                        : factory.highCompressor(level),
+                XXHashFactory.fastestInstance().hash32(),
+                LZ4FrameOutputStream.FLG.Bits.BLOCK_INDEPENDENCE);
+    }
+
+    /// The higher levels would use up to 700 MB for a stream of unknown length, and make each
+    /// consumer allocate a window of up to 128 MiB.
+    private static OutputStream zstd(int level, OutputStream out) throws IOException {
+        var stream = new ZstdOutputStreamNoFinalizer(out, level);
+        return level <= Zstd.defaultCompressionLevel()
+                ? stream
+                : stream.setWindowLog(ZSTD_MAX_LOG)
+                        .setHashLog(ZSTD_MAX_LOG - 2)
+                        .setChainLog(ZSTD_MAX_LOG - 1);
     }
 
     /// Opens a stream that decompresses a block of records. The caller must close it. If the block

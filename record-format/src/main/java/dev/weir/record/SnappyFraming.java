@@ -3,9 +3,11 @@ package dev.weir.record;
 
 import org.xerial.snappy.Snappy;
 import org.xerial.snappy.SnappyError;
+import org.xerial.snappy.SnappyOutputStream;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -64,6 +66,11 @@ final class SnappyFraming {
             throw new UncheckedIOException(e); // In-memory compression does not fail.
         }
         return Arrays.copyOf(out.array(), out.position());
+    }
+
+    /// Opens a stream that writes framed data to `out`.
+    static OutputStream compressing(OutputStream out) {
+        return new SnappyOutputStream(out, CHUNK_BYTES);
     }
 
     /// Opens a stream that decompresses `block`, from its position to its limit. Accepts framed

@@ -75,7 +75,7 @@ public final class ProduceService {
                         : new ProduceForwarder(router, connector, resolver.partitions(), caller);
         return new ProduceSession(
                 resolver,
-                resources.meters(caller),
+                resources,
                 caller,
                 forwarder,
                 caller.isForwarded() ? null : validator,
@@ -88,8 +88,7 @@ public final class ProduceService {
     ///
     /// @param queue shared by all sessions of the client's connection
     public ProduceSession openLeaderOnlySession(RequestContext caller, ValidationQueue queue) {
-        return new ProduceSession(
-                resolver, resources.meters(caller), caller, null, validator, queue);
+        return new ProduceSession(resolver, resources, caller, null, validator, queue);
     }
 
     /// Checks a batch against the topic's schema validation settings, without appending it.

@@ -7,12 +7,14 @@ import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.error.Failures;
 import dev.weir.broker.foundation.error.InternalErrors;
+import dev.weir.broker.foundation.limits.request.RequestResources;
 import dev.weir.broker.foundation.metrics.RequestMeters;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.foundation.security.ResolvedTopic;
 import dev.weir.broker.service.produce.validation.SchemaValidator;
+import dev.weir.broker.service.produce.validation.TopicCompression;
 import dev.weir.broker.service.produce.validation.ValidationQueue;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.producer.ProducerOwner;
@@ -28,12 +30,14 @@ import java.util.OptionalInt;
 
 /// Handles the record batches of one producer connection or call. Each batch is appended to the
 /// local leader or forwarded to a leader on another node, and batches for the same partition are
-/// stored in arrival order. If the topic has schema validation, the batch is validated first.
+/// stored in arrival order. If the topic has schema validation or a `compression.type`, the batch
+/// is validated and converted first.
 ///
 /// Thread-safe, but batches whose order matters must not be submitted concurrently.
 public final class ProduceSession implements AutoCloseable {
 
     private final RequestPartitionResolver resolver;
+    private final RequestResources resources;
     private final RequestMeters meters;
     private final RequestContext caller;
     private final ProducerOwner writer;
@@ -42,16 +46,17 @@ public final class ProduceSession implements AutoCloseable {
     private final ValidationQueue queue;
 
     /// @param forwarder null to reject batches for partitions that this node does not lead
-    /// @param validator null if another node has validated the batches
+    /// @param validator null if another node has validated and converted the batches
     ProduceSession(
             RequestPartitionResolver resolver,
-            RequestMeters meters,
+            RequestResources resources,
             RequestContext caller,
             @Nullable ProduceForwarder forwarder,
             @Nullable SchemaValidator validator,
             ValidationQueue queue) {
         this.resolver = resolver;
-        this.meters = meters;
+        this.resources = resources;
+        this.meters = resources.meters(caller);
         this.caller = caller;
         this.writer = new ProducerOwner(caller.owner());
         this.forwarder = forwarder;
@@ -150,7 +155,7 @@ public final class ProduceSession implements AutoCloseable {
         TopicIdPartition id;
         try {
             if (options.keepsOffsets) {
-                // Such a batch is exempt from the topic's rules for timestamps, keys and schemas.
+                // Such a batch is exempt from the rules for timestamps, keys, schemas and codecs.
                 var key = new RequestedTopic.ById(topic.topicId());
                 var _ = resolver.topic(key, caller, Operation.ALTER_CONFIGS);
             }
@@ -185,11 +190,10 @@ public final class ProduceSession implements AutoCloseable {
             ByteBuffer batch) {
         var id = submitted.partition;
         try {
-            var check =
-                    submitted.options.keepsOffsets
-                            ? null
-                            : schemas.newCheck(caller, topic, id.partition(), batch);
-            if (queue.tryBypass(id, check)) {
+            boolean isCopy = submitted.options.keepsOffsets;
+            var check = isCopy ? null : schemas.newCheck(caller, topic, id.partition(), batch);
+            var compression = isCopy ? null : schemas.compressionFor(topic, batch);
+            if (compression == null && queue.tryBypass(id, check)) {
                 return true;
             }
             queue.add(
@@ -198,12 +202,27 @@ public final class ProduceSession implements AutoCloseable {
                             check,
                             schemas.executor(caller),
                             submitted.options.deadlineMs,
-                            () -> route(submitted, batch),
+                            () -> route(submitted, convert(submitted, batch, compression)),
                             submitted::onValidationFailed));
         } catch (RuntimeException | Error e) {
             submitted.reject(Failures.toError("validating the batch", e));
         }
         return false;
+    }
+
+    /// Returns the bytes to store. Throws as [TopicCompression#convert] does.
+    private ByteBuffer convert(
+            SubmittedBatch submitted, ByteBuffer batch, @Nullable TopicCompression compression) {
+        if (compression == null) {
+            return batch;
+        }
+        var memory = resources.memory(caller).produce().forOwner(caller.owner());
+        var converted = compression.convert(batch, memory, submitted.options.deadlineMs);
+        if (converted == null) {
+            return batch;
+        }
+        submitted.holdCopy(memory, converted.limit());
+        return converted;
     }
 
     /// Appends a batch to the local replica, or forwards it.

@@ -3,6 +3,7 @@ package dev.weir.broker.service.produce;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.PartitionErrors;
+import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.metrics.RequestMeters;
 import dev.weir.broker.service.produce.validation.InvalidRecordErrors;
 import dev.weir.common.TopicIdPartition;
@@ -43,6 +44,9 @@ final class SubmittedBatch implements ProduceListener {
     /// because they are no longer charged to the memory budget.
     private @Nullable ByteBuffer unappended;
 
+    /// Releases the memory of a converted copy of the submitted bytes, if there is one.
+    private volatile @Nullable Runnable releaseCopy;
+
     /// @param topic the topic name, for error messages
     /// @param forwarder null if the batch must not be forwarded
     SubmittedBatch(
@@ -60,6 +64,11 @@ final class SubmittedBatch implements ProduceListener {
         this.listener = listener;
         this.meters = meters;
         this.forwarder = forwarder;
+    }
+
+    /// Makes the batch release `sizeBytes` of `memory` together with the submitted bytes.
+    void holdCopy(MemoryBudget memory, int sizeBytes) {
+        releaseCopy = () -> memory.release(sizeBytes);
     }
 
     /// Submits the batch to the local replica.
@@ -166,6 +175,10 @@ final class SubmittedBatch implements ProduceListener {
 
     private void release() {
         if (isReleased.compareAndSet(false, true)) {
+            var copy = releaseCopy;
+            if (copy != null) {
+                copy.run();
+            }
             listener.onBytesReleased();
         }
     }

@@ -19,12 +19,14 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 
-/// Applies the schema validation settings of topics to produced batches. It caches the settings, so
-/// that a batch for a topic without validation costs one map lookup. Thread-safe.
+/// Applies the schema validation settings of topics to produced batches, and finds the batches that
+/// need another codec. It caches the settings, so that each check costs one map lookup for a topic
+/// that does not use it. Thread-safe.
 public final class SchemaValidator {
 
-    private record Policy(List<ValidationRule> rules, int maxBatchBytes) {
-        static final Policy NONE = new Policy(List.of(), 0);
+    private record Policy(
+            List<ValidationRule> rules, int maxBatchBytes, @Nullable TopicCompression compression) {
+        static final Policy NONE = new Policy(List.of(), 0, null);
     }
 
     /// The policies of the topics that have been written to since `image` was published.
@@ -64,6 +66,16 @@ public final class SchemaValidator {
         return new BatchSchemaCheck(topic.name(), partition, batch, policy.maxBatchBytes, matchers);
     }
 
+    /// Returns the conversion that a batch needs, or null if it can be stored with its codec.
+    ///
+    /// @param batch from index 0 to the limit; need not be well-formed
+    public @Nullable TopicCompression compressionFor(ResolvedTopic topic, ByteBuffer batch) {
+        var compression = policy(topic).compression;
+        return compression != null && compression.recompressor().appliesTo(batch)
+                ? compression
+                : null;
+    }
+
     /// Validates a batch outside a queue, by the caller's deadline. See [#newCheck].
     ///
     /// @return fails with an `ApiException` unless the batch is valid
@@ -92,10 +104,13 @@ public final class SchemaValidator {
         if (policy == null) {
             var configs = image.configs().of(new ConfigScope.Topic(topic.topicId()));
             var rules = ValidationRule.of(topic.name(), configs);
+            var compression =
+                    TopicCompression.of(
+                            topic.name(), configs, () -> maxBatchBytes.applyAsInt(topic));
             policy =
-                    rules.isEmpty()
+                    rules.isEmpty() && compression == null
                             ? Policy.NONE
-                            : new Policy(rules, maxBatchBytes.applyAsInt(topic));
+                            : new Policy(rules, maxBatchBytes.applyAsInt(topic), compression);
             current.byTopic.put(topic.topicId(), policy);
         }
         return policy;

@@ -22,9 +22,9 @@ import java.util.function.Predicate;
 
 /// Keeps the batches of one producer connection or stream in order while they are validated.
 ///
-/// A batch waits here if its schema must be loaded, or if it takes too long to validate on the
-/// thread that received it. Later batches for the same partition wait behind it, even if they need
-/// no validation. The queue validates one batch at a time.
+/// A batch waits here if its schema must be loaded, if it takes too long to validate on the thread
+/// that received it, or if it needs another codec. Later batches for the same partition wait behind
+/// it, even if they need none of that. The queue handles one batch at a time.
 ///
 /// If a batch fails with a retriable error, the waiting batches of its topic fail too. Those of its
 /// partition would otherwise be stored before its retry, and the others would each wait for the
@@ -38,9 +38,9 @@ public final class ValidationQueue implements AutoCloseable {
     /// The work that one request may do inline, in steps of a `WorkBudget`; at most about 1 ms.
     private static final long INLINE_STEPS = 20_000;
 
-    /// A waiting batch. Exactly one of its callbacks is called.
+    /// A waiting batch. `onRejected` is called unless `onValid` is called and returns normally.
     ///
-    /// @param check null if the batch only waits for earlier ones
+    /// @param check null if the batch needs no validation
     /// @param executor runs the check and `onValid`
     /// @param deadlineMs monotonic time
     public record Entry(
@@ -103,11 +103,11 @@ public final class ValidationQueue implements AutoCloseable {
     /// Removes the first entry only after its callback, so that no batch can bypass it meanwhile.
     private void finish(Entry first, @Nullable Throwable failure) {
         try {
-            if (failure == null) {
-                first.onValid.run();
+            var cause = failure == null ? tryRun(first.onValid) : failure;
+            if (cause == null) {
                 return;
             }
-            var error = Failures.toError("validating the batch", failure);
+            var error = Failures.toError("validating the batch", cause);
             List<Entry> later =
                     error.reason().retry() == ErrorReason.Retry.YES
                             ? removeLaterOfSameTopic()
@@ -119,6 +119,15 @@ public final class ValidationQueue implements AutoCloseable {
             if (next != null) {
                 start(next);
             }
+        }
+    }
+
+    private static @Nullable Throwable tryRun(Runnable task) {
+        try {
+            task.run();
+            return null;
+        } catch (RuntimeException | Error e) {
+            return e;
         }
     }
 
