@@ -65,7 +65,10 @@ record RegistrationPhase(BrokerLifecycleManager lifecycle) {
                                     metadata.access().onRegistered();
                                     data.onRegistered(offset);
                                     feed.start(
-                                            offset, metadata.origins(), joined.join()::refuseStart);
+                                            offset,
+                                            metadata.origins(),
+                                            new FileRetentionCheck(config, source.gateway()),
+                                            joined.join()::refuseStart);
                                 },
                                 metadata.access()::describe,
                                 reason -> node.halt().halt(reason, null)));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.broker.foundation.error.Failures;
 import dev.weir.broker.foundation.metadata.DirectoryOriginCheck;
 import dev.weir.broker.foundation.metadata.LatestImageDispatcher;
 import dev.weir.broker.foundation.metadata.MetadataSource;
@@ -10,6 +11,8 @@ import dev.weir.metadata.watch.ImageSubscription;
 
 import org.jspecify.annotations.Nullable;
 
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 
@@ -49,27 +52,41 @@ final class ReplicaMetadataPublisher implements AutoCloseable {
         subscription = metadata.subscribe(feed);
     }
 
-    /// Starts applying images whose offset is at least `fromOffset`, unless `origins` refuses the
-    /// first of them.
+    /// Starts applying images whose offset is at least `fromOffset`, unless `origins` or
+    /// `retention` refuses the first of them.
     ///
     /// @param onRefused receives the reason; must not block
-    void start(long fromOffset, DirectoryOriginCheck origins, Consumer<String> onRefused) {
+    void start(
+            long fromOffset,
+            DirectoryOriginCheck origins,
+            FileRetentionCheck retention,
+            Consumer<String> onRefused) {
         var _ =
                 metadata.imageAtLeast(fromOffset)
-                        .thenAccept(
+                        .thenCompose(
                                 image -> {
-                                    try {
-                                        origins.refusal(image)
-                                                .ifPresentOrElse(
-                                                        onRefused, () -> beginApplying(fromOffset));
-                                    } catch (RuntimeException e) {
-                                        halt.halt("cannot start the replicas: " + e, e);
-                                    }
-                                });
+                                    var refusal = origins.refusal(image);
+                                    return refusal.isPresent()
+                                            ? CompletableFuture.completedStage(refusal)
+                                            : retention.refusal(image);
+                                })
+                        .thenAccept(
+                                refusal ->
+                                        refusal.ifPresentOrElse(
+                                                onRefused, () -> beginApplying(fromOffset)))
+                        .whenComplete((_, failure) -> haltUnlessClosed(failure));
+    }
+
+    private void haltUnlessClosed(@Nullable Throwable failure) {
+        var cause = failure == null ? null : Failures.unwrap(failure);
+        if (cause != null && !(cause instanceof CancellationException)) {
+            halt.halt("cannot start the replicas: " + cause, cause);
+        }
     }
 
     private void beginApplying(long fromOffset) {
-        assigner = assignerFactory.apply(fromOffset);
+        // A queued image may predate a retention that the node has just raised.
+        assigner = assignerFactory.apply(Math.max(fromOffset, metadata.image().offset()));
         feed.onSnapshot(metadata.image());
     }
 

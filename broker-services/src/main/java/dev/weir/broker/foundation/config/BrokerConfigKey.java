@@ -77,8 +77,9 @@ public record BrokerConfigKey<T>(
                     "",
                     null,
                     "The ID of the cluster that the node belongs to. If not set, it is read from"
-                        + " the node's directories. A directory that belongs to another cluster is"
-                        + " rejected.");
+                        + " the node's directories, and nodes with `cluster.initial.nodes` generate"
+                        + " it when they form the cluster. A directory that belongs to another"
+                        + " cluster is rejected.");
     public static final BrokerConfigKey<Integer> NODE_ID =
             required(
                     "node.id",
@@ -176,8 +177,8 @@ public record BrokerConfigKey<T>(
                     "",
                     null,
                     "The nodes that form a new cluster as its voters, each with the address of its"
-                        + " internal listener (port 9402 by default). Use the same value, and the"
-                        + " same `cluster.id`, on every node. A node with this key formats its"
+                        + " internal listener (port 9402 by default). Use the same value on"
+                        + " every node. A node with this key formats its"
                         + " empty directories itself, and takes the defaults of its id and"
                         + " addresses from its entry. See [Static"
                         + " configuration](../guides/static-configuration.md).");
@@ -317,8 +318,21 @@ public record BrokerConfigKey<T>(
                     null,
                     "The default replication factor for topics that are created through this node."
                         + " Topic creation fails if the replication factor exceeds the number of"
-                        + " nodes. If not set: 3, or the number of registered nodes if there are"
-                        + " fewer than 3. Use the same value on every node.");
+                        + " nodes that can take replicas. If not set: 3, or the number of the"
+                        + " cluster's nodes if there are fewer, counting those that are down, have"
+                        + " a failed disk or have not started yet. Use the same value on every"
+                        + " node.");
+    public static final BrokerConfigKey<Boolean> RAISE_CLUSTER_RETENTION =
+            optional(
+                    "raise.cluster.retention",
+                    ConfigValueType.bool(),
+                    "",
+                    "false",
+                    "What a starting node does if its configuration asks for more retention than"
+                        + " the cluster's [topic defaults](../guides/operations.md#topic-defaults)."
+                        + " If `false`, it refuses to start. If `true`, it first raises them, as"
+                        + " `weir cluster config` would. It never changes a value that was set for"
+                        + " the cluster.");
     public static final BrokerConfigKey<Path> TLS_DIR =
             optional(
                     "tls.dir",

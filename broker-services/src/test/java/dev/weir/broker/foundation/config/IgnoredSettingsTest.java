@@ -37,7 +37,7 @@ class IgnoredSettingsTest {
             sasl.oauthbearer.jwks.endpoint.url shutdown.drain.ms stream.idle.ms
             stream.subscriptions.max tls.dir transaction.max.timeout.ms
             schema.registry.url transactional.id.expiration.ms worker.threads
-            proxy.protocol.trusted.addresses remote.storage.file.enable
+            proxy.protocol.trusted.addresses raise.cluster.retention remote.storage.file.enable
             """;
 
     @Test
