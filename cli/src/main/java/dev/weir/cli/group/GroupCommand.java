@@ -16,6 +16,7 @@ import dev.weir.cli.output.TextTable;
 import dev.weir.client.AdminResults;
 import dev.weir.client.OffsetReset;
 import dev.weir.client.WeirClient;
+import dev.weir.common.text.DisplayText;
 
 import org.jspecify.annotations.Nullable;
 
@@ -302,9 +303,8 @@ public final class GroupCommand extends Subcommand.Group {
             if (owned > 0) {
                 err().printf(
                                 "warning: members own %d of these partitions, so the reset would be"
-                                    + " rejected: stop them first; 'weir group describe %s' lists"
-                                    + " them%n",
-                                owned, group);
+                                    + " rejected: stop them first; to list them, run: %s%n",
+                                owned, DisplayText.command("weir group describe", group));
             }
         }
 
