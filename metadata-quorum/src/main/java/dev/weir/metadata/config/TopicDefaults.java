@@ -60,7 +60,9 @@ public final class TopicDefaults {
 
     /// Returns whether only the controller may write this key.
     public static boolean isReserved(String name) {
-        return name.startsWith(PREFIX) || name.equals(RecoveryAcknowledgement.KEY);
+        return name.startsWith(PREFIX)
+                || name.equals(RecoveryAcknowledgement.KEY)
+                || name.equals(ManualPlacements.KEY);
     }
 
     /// Returns the id of the metadata log, or empty before the first report.

@@ -17,6 +17,7 @@ import dev.weir.broker.operations.reassignment.core.ReassignmentPlanner;
 import dev.weir.broker.operations.reassignment.core.VoterSuccession;
 import dev.weir.broker.service.admin.voters.VoterChangeService;
 import dev.weir.broker.service.admin.voters.core.VoterSelection;
+import dev.weir.metadata.controller.core.ControllerCommand.AlterReassignments.Origin;
 import dev.weir.metadata.controller.core.ControllerCommand.MembershipChange;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerMembership;
@@ -120,7 +121,7 @@ final class DecommissionOperation {
                                                 .orElseThrow()
                                                 .finalReplicas()
                                                 .size());
-        var validated = commands.withoutAuthor().store(moves, true);
+        var validated = commands.withoutAuthor().store(moves, Origin.OTHER, true);
         if (validateOnly) {
             return validated.thenApply(_ -> status(Stage.NOT_STARTED, usage, plan));
         }
@@ -137,7 +138,7 @@ final class DecommissionOperation {
     }
 
     private CompletionStage<DecommissionStatus> reassign(ClusterUsage usage, PlacementPlan plan) {
-        return commands.store(plan.targets(), false)
+        return commands.store(plan.targets(), Origin.OTHER, false)
                 .exceptionally(this::ignoreObsoletePlan)
                 .thenComposeAsync(_ -> afterReassign(usage, plan), collector.executor());
     }

@@ -10,6 +10,7 @@ import dev.weir.broker.operations.reassignment.core.PlacementPlan;
 import dev.weir.broker.operations.reassignment.core.ReassignmentPlanner;
 import dev.weir.broker.service.admin.command.CommandSubmitter;
 import dev.weir.common.text.DisplayText;
+import dev.weir.metadata.controller.core.ControllerCommand.AlterReassignments.Origin;
 import dev.weir.metadata.controller.core.ControllerCommand.MembershipChange;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
@@ -125,8 +126,8 @@ public final class JoinBalancer implements ImageListener {
             logWaiting(nodes, "a report of their disk space");
             return CompletableFuture.completedStage(usage.image().offset());
         }
-        var plan = ReassignmentPlanner.balance(usage);
-        return commands.execute(plan, false)
+        var plan = ReassignmentPlanner.balanceAutomatically(usage);
+        return commands.execute(plan, Origin.BALANCE, false)
                 .thenCompose(
                         offset -> {
                             logStarted(nodes, plan);

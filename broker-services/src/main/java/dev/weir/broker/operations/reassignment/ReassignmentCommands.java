@@ -15,6 +15,7 @@ import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ControllerCommand.AlterReassignments;
+import dev.weir.metadata.controller.core.ControllerCommand.AlterReassignments.Origin;
 import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
 import dev.weir.metadata.controller.core.ControllerCommand.MembershipChange;
 import dev.weir.metadata.controller.core.FeatureGate;
@@ -77,8 +78,18 @@ record ReassignmentCommands(
 
     /// Stores the targets of a plan. Also moves the leadership of the partitions whose replicas are
     /// only reordered, which the controller would do only at its next periodic check.
-    CompletionStage<Long> execute(PlacementPlan plan, boolean validateOnly) {
-        var stored = store(plan.targets(), validateOnly);
+    CompletionStage<Long> execute(PlacementPlan plan, Origin origin, boolean validateOnly) {
+        return execute(plan, plan.targets(), origin, validateOnly);
+    }
+
+    /// Like [#execute(PlacementPlan, Origin, boolean)], for the targets that a user has requested.
+    /// The plan omits those that a partition already has, but they count as placed by hand too.
+    CompletionStage<Long> execute(
+            PlacementPlan plan,
+            SortedMap<TopicIdPartition, List<Integer>> targets,
+            Origin origin,
+            boolean validateOnly) {
+        var stored = store(targets, origin, validateOnly);
         var reordered =
                 plan.partitions().stream()
                         .filter(PlacementPlan.PartitionChange::changesOnlyLeader)
@@ -92,7 +103,9 @@ record ReassignmentCommands(
     /// Stores targets, where an empty list cancels a reassignment. If they need several commands,
     /// the controller validates all of them before the first one takes effect.
     CompletionStage<Long> store(
-            SortedMap<TopicIdPartition, List<Integer>> targets, boolean validateOnly) {
+            SortedMap<TopicIdPartition, List<Integer>> targets,
+            Origin origin,
+            boolean validateOnly) {
         var batches =
                 batches(List.copyOf(targets.keySet())).stream()
                         .map(
@@ -104,10 +117,10 @@ record ReassignmentCommands(
                         .toList();
         var commands = new ArrayList<ControllerCommand>();
         if (validateOnly || batches.size() > 1) {
-            batches.forEach(batch -> commands.add(new AlterReassignments(batch, true)));
+            batches.forEach(batch -> commands.add(new AlterReassignments(batch, true, origin)));
         }
         if (!validateOnly) {
-            batches.forEach(batch -> commands.add(new AlterReassignments(batch, false)));
+            batches.forEach(batch -> commands.add(new AlterReassignments(batch, false, origin)));
         }
         return sendInOrder(commands, submitter.metadata().image().offset());
     }

@@ -18,6 +18,7 @@ import dev.weir.broker.operations.reassignment.core.ReassignmentReport;
 import dev.weir.broker.service.admin.command.CommandSubmitter;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.CatchUpThrottleConfig;
+import dev.weir.metadata.controller.core.ControllerCommand.AlterReassignments.Origin;
 import dev.weir.metadata.controller.core.ReassignmentValidator;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerMembership;
@@ -101,15 +102,23 @@ public final class ReassignmentService {
             throw new ApiException(ApiError.badField("partitions", "must not be empty"));
         }
         return commands.latestImage()
+                .thenApply(image -> new TargetValidator(image, access, caller))
+                .thenCompose(validator -> reassign(targets, validateOnly, validator, commands));
+    }
+
+    private CompletionStage<Planned> reassign(
+            List<Target> targets,
+            boolean validateOnly,
+            TargetValidator validator,
+            ReassignmentCommands commands) {
+        var valid = validateAll(targets, validator);
+        return plan(validator.image(), valid, commands)
                 .thenCompose(
-                        image ->
-                                plan(
-                                        image,
-                                        validateAll(
-                                                targets,
-                                                new TargetValidator(image, access, caller)),
-                                        commands))
-                .thenCompose(plan -> executeIfAllFit(plan, validateOnly, commands));
+                        plan -> {
+                            TargetValidator.requireSpace(plan);
+                            return commands.execute(plan, valid, Origin.MANUAL, validateOnly)
+                                    .thenApply(offset -> new Planned(plan, offset));
+                        });
     }
 
     private CompletionStage<PlacementPlan> plan(
@@ -194,7 +203,7 @@ public final class ReassignmentService {
                                 errors.put(requested.get(shortage.getKey()), error);
                                 valid.remove(shortage.getKey());
                             }
-                            return commands.store(valid, false);
+                            return commands.store(valid, Origin.MANUAL, false);
                         })
                 .thenApply(_ -> errors);
     }
@@ -269,18 +278,22 @@ public final class ReassignmentService {
         return commands.latestImage()
                 .thenCompose(image -> collector.collectAll(image, commands.visibility()))
                 .thenApply(ReassignmentPlanner::balance)
-                .thenCompose(plan -> execute(plan, validateOnly, commands));
+                .thenCompose(plan -> execute(plan, Origin.BALANCE, validateOnly, commands));
     }
 
     private static CompletionStage<Planned> executeIfAllFit(
             PlacementPlan plan, boolean validateOnly, ReassignmentCommands commands) {
         TargetValidator.requireSpace(plan);
-        return execute(plan, validateOnly, commands);
+        return execute(plan, Origin.OTHER, validateOnly, commands);
     }
 
     private static CompletionStage<Planned> execute(
-            PlacementPlan plan, boolean validateOnly, ReassignmentCommands commands) {
-        return commands.execute(plan, validateOnly).thenApply(offset -> new Planned(plan, offset));
+            PlacementPlan plan,
+            Origin origin,
+            boolean validateOnly,
+            ReassignmentCommands commands) {
+        return commands.execute(plan, origin, validateOnly)
+                .thenApply(offset -> new Planned(plan, offset));
     }
 
     /// Cancels reassignments. One that cannot be cancelled rejects the whole request.
@@ -342,7 +355,7 @@ public final class ReassignmentService {
                     "node %d is still being decommissioned; run 'weir cluster decommission %d --cancel' to keep it"
                             .formatted(node, node));
         }
-        return commands.store(cancels, false)
+        return commands.store(cancels, Origin.OTHER, false)
                 .thenApply(
                         offset -> new Cancelled(cancels.size(), problems.size(), warnings, offset));
     }

@@ -14,6 +14,7 @@ import dev.weir.metadata.controller.core.CommandRejection;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ControllerCommand.AlterReassignments;
+import dev.weir.metadata.controller.core.ControllerCommand.AlterReassignments.Origin;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.TopicCreated;
 
@@ -65,7 +66,7 @@ class ReassignmentCommandsBatchTest {
                         Runnable::run,
                         Optional.empty(),
                         Visibility.ALL)
-                .store(targets, false)
+                .store(targets, Origin.OTHER, false)
                 .toCompletableFuture();
     }
 

@@ -2,6 +2,7 @@
 package dev.weir.metadata.controller.core;
 
 import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.config.ManualPlacements;
 import dev.weir.metadata.controller.core.CommandRejection.Code;
 import dev.weir.metadata.controller.core.ControllerCommand.AlterReassignments;
 import dev.weir.metadata.image.ClusterImage;
@@ -11,6 +12,7 @@ import dev.weir.metadata.record.ReplicasChanged;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /// The controller logic that starts or cancels partition reassignments ([AlterReassignments]). It
@@ -74,6 +76,12 @@ final class AlterReassignmentsDecider {
             if (aboveShare.isPresent()) {
                 return aboveShare.get();
             }
+        }
+        if (command.origin() != AlterReassignments.Origin.OTHER) {
+            var placed = new TreeMap<>(command.targets());
+            placed.values().removeIf(List::isEmpty);
+            boolean isManual = command.origin() == AlterReassignments.Origin.MANUAL;
+            records.addAll(ManualPlacements.mark(image, placed.keySet(), isManual));
         }
         return ControllerDecision.accept(
                 command.validateOnly() ? List.of() : records, new CommandResult.Done());

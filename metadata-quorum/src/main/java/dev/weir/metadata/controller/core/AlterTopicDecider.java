@@ -2,6 +2,7 @@
 package dev.weir.metadata.controller.core;
 
 import dev.weir.common.config.ConfigScope;
+import dev.weir.metadata.config.ManualPlacements;
 import dev.weir.metadata.controller.core.CommandRejection.Code;
 import dev.weir.metadata.controller.core.ControllerCommand.AlterTopic;
 import dev.weir.metadata.image.TopicImage;
@@ -85,6 +86,12 @@ final class AlterTopicDecider {
                         .map(state -> state.toBuilder().remoteLog(remoteLog).build())
                         .toList();
         records.addAll(CreateTopicDecider.partitionRecords(topic.topicId(), count, added));
+        records.addAll(
+                ManualPlacements.ofNewPartitions(
+                        context.image(),
+                        topic.topicId(),
+                        count,
+                        command.replicaAssignment().size()));
         return ControllerDecision.accept(
                 command.validateOnly() ? List.of() : records,
                 new CommandResult.TopicCreatedOrAltered(

@@ -658,11 +658,29 @@ public sealed interface ControllerCommand {
     ///   one.
     /// @param validateOnly whether to validate the command without changing anything
     record AlterReassignments(
-            SortedMap<TopicIdPartition, List<Integer>> targets, boolean validateOnly)
+            SortedMap<TopicIdPartition, List<Integer>> targets, boolean validateOnly, Origin origin)
             implements ControllerCommand {
 
         /// The maximum number of partitions in one command, which must fit in one metadata batch.
         public static final int MAX_PARTITIONS = 1_000;
+
+        /// Who has chosen the targets; see [dev.weir.metadata.config.ManualPlacements].
+        public enum Origin {
+            /// A user. The partitions count as placed by hand from now on.
+            MANUAL,
+
+            /// A balance. The partitions no longer count as placed by hand.
+            BALANCE,
+
+            /// Another plan, such as a decommission, which keeps most replicas where they are.
+            OTHER
+        }
+
+        /// Creates a command with the origin [Origin#OTHER].
+        public AlterReassignments(
+                SortedMap<TopicIdPartition, List<Integer>> targets, boolean validateOnly) {
+            this(targets, validateOnly, Origin.OTHER);
+        }
     }
 
     /// Changes the [dev.weir.metadata.record.BrokerMembership] of a broker. The result is

@@ -4,6 +4,7 @@ package dev.weir.metadata.controller.core;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.common.limits.FairShare;
 import dev.weir.common.validation.TopicNameValidator;
+import dev.weir.metadata.config.TopicDefaults;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.ConfigSet;
@@ -33,8 +34,9 @@ final class TopicConfigShareValidator {
     private static Optional<ControllerDecision> validate(
             List<MetadataRecord> records, DecisionContext context) {
         for (var record : records) {
-            // A command configures only one topic.
-            if (record instanceof ConfigSet(ConfigScope.Topic(var topicId), _, _)) {
+            // A command configures only one topic. An owner's share must not block a reassignment.
+            if (record instanceof ConfigSet(ConfigScope.Topic(var topicId), var key, _)
+                    && !TopicDefaults.isReserved(key)) {
                 var after = context.image().with(records);
                 return validate(after.topics().topic(topicId).orElseThrow(), after, context);
             }

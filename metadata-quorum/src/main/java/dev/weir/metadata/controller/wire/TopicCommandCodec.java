@@ -9,6 +9,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.metadata.codec.MetadataProtoConverter;
 import dev.weir.metadata.controller.core.ControllerCommand;
+import dev.weir.metadata.controller.core.ControllerCommand.AlterReassignments.Origin;
 import dev.weir.metadata.controller.core.ControllerCommand.ConfigTarget;
 import dev.weir.metadata.v1.AlterConfigs;
 import dev.weir.metadata.v1.AlterReassignments;
@@ -138,6 +139,9 @@ final class TopicCommandCodec {
 
     static AlterReassignments reassignments(ControllerCommand.AlterReassignments command) {
         var message = AlterReassignments.newBuilder().setValidateOnly(command.validateOnly());
+        if (command.origin() != Origin.OTHER) {
+            message.setManual(command.origin() == Origin.MANUAL);
+        }
         command.targets()
                 .forEach(
                         (partition, replicas) ->
@@ -154,7 +158,9 @@ final class TopicCommandCodec {
                     MetadataProtoConverter.partition(target.getPartition()),
                     List.copyOf(target.getReplicasList()));
         }
-        return new ControllerCommand.AlterReassignments(targets, message.getValidateOnly());
+        var origin = message.getManual() ? Origin.MANUAL : Origin.BALANCE;
+        return new ControllerCommand.AlterReassignments(
+                targets, message.getValidateOnly(), message.hasManual() ? origin : Origin.OTHER);
     }
 
     static ReportFileConfigs fileConfigs(ControllerCommand.ReportFileConfigs command) {

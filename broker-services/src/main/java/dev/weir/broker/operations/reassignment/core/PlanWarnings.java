@@ -43,9 +43,27 @@ final class PlanWarnings {
         return result.warnings;
     }
 
-    /// Returns the warnings about what a balance leaves unchanged.
-    static List<String> ofBalance(ClusterUsage usage, ReplicaLayout layout, PlacementPlan plan) {
+    /// Returns the warnings about what a balance leaves unchanged, and about placements by hand.
+    ///
+    /// @param manual the partitions that were placed by hand
+    /// @param keepsManual whether the balance was not allowed to change them
+    static List<String> ofBalance(
+            ClusterUsage usage,
+            ReplicaLayout layout,
+            PlacementPlan plan,
+            Set<TopicIdPartition> manual,
+            boolean keepsManual) {
         var result = new PlanWarnings(usage, plan);
+        if (keepsManual) {
+            result.warn(
+                    manual.stream().sorted().toList(),
+                    "the replicas of %s were placed by hand, so only 'weir cluster balance' moves"
+                            + " them");
+        } else {
+            result.warn(
+                    result.changed(change -> manual.contains(change.id())),
+                    "this replaces the placement that was chosen by hand for %s");
+        }
         result.addBalanceWarnings(layout);
         return result.warnings;
     }

@@ -3,13 +3,16 @@ package dev.weir.broker.operations.reassignment.core;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.validation.TopicNameValidator;
+import dev.weir.metadata.config.ManualPlacements;
 import dev.weir.metadata.controller.core.ReassignmentValidator;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.record.PartitionState;
 
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -76,12 +79,28 @@ public final class ReassignmentPlanner {
     }
 
     /// Plans to spread the replicas and preferred leaders over the live nodes, as described in
-    /// [ReplicaBalancer]. Uses only the disk space that is available.
+    /// [ReplicaBalancer]. Uses only the disk space that is available. Warns if it changes a
+    /// partition that was placed by hand.
     public static PlacementPlan balance(ClusterUsage usage) {
+        return balance(usage, false);
+    }
+
+    /// Like [#balance], for a plan that no operator has requested. It does not change the
+    /// partitions that were placed by hand.
+    public static PlacementPlan balanceAutomatically(ClusterUsage usage) {
+        return balance(usage, true);
+    }
+
+    private static PlacementPlan balance(ClusterUsage usage, boolean keepsManual) {
+        var manual = new HashSet<TopicIdPartition>();
+        for (var topicId : usage.image().topics().byId().keySet()) {
+            ManualPlacements.of(usage.image(), topicId).stream()
+                    .forEach(number -> manual.add(new TopicIdPartition(topicId, number)));
+        }
         var layout = new ReplicaLayout(usage);
-        ReplicaBalancer.balance(layout);
+        ReplicaBalancer.balance(layout, keepsManual ? manual : Set.of());
         var plan = PlanEvaluator.evaluate(usage, validChanges(usage, layout));
-        return plan.withWarnings(PlanWarnings.ofBalance(usage, layout, plan));
+        return plan.withWarnings(PlanWarnings.ofBalance(usage, layout, plan, manual, keepsManual));
     }
 
     /// Plans to replace a node in all final replicas. Also replaces the unavailable targets of the

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.operations.reassignment.core;
 
+import dev.weir.common.TopicIdPartition;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
@@ -37,10 +40,11 @@ final class ReplicaBalancer {
     private final List<LayoutPartition> movable;
     private final Map<Integer, List<LayoutPartition>> byTopic;
 
-    private ReplicaBalancer(ReplicaLayout layout) {
+    private ReplicaBalancer(ReplicaLayout layout, Set<TopicIdPartition> fixed) {
         nodes = layout.eligibleNodes();
         movable =
                 layout.partitions().stream()
+                        .filter(partition -> !fixed.contains(partition.id()))
                         .filter(
                                 partition ->
                                         !partition.state().isReassigning()
@@ -53,8 +57,9 @@ final class ReplicaBalancer {
                                         LayoutPartition::topic, TreeMap::new, Collectors.toList()));
     }
 
-    static void balance(ReplicaLayout layout) {
-        new ReplicaBalancer(layout).run();
+    /// @param fixed the partitions that must not change; they still count as load of their nodes
+    static void balance(ReplicaLayout layout, Set<TopicIdPartition> fixed) {
+        new ReplicaBalancer(layout, fixed).run();
     }
 
     private void run() {
