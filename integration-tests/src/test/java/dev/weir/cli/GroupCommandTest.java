@@ -316,6 +316,6 @@ class GroupCommandTest {
         assertThat(err.toString())
                 .contains(
                         "must be greater than consumer.heartbeat.interval.ms (3000)",
-                        "docs/guides/groups.md");
+                        "docs/reference/configuration.md#group-configuration");
     }
 }
