@@ -279,19 +279,20 @@ class SecureClusterCapabilitiesTest {
     void backupRestoresShareGroupWithItsDeadLettersAndTheirPrincipal(@TempDir Path backup) {
         var setting = "errors.deadletterqueue.";
         createTopic(QUEUE, 3);
-        change(
-                "topic create queue-dead --config max.message.bytes=2000 --config "
-                        + setting
-                        + "group.enable=true");
+        change("topic create queue-dead --config " + setting + "group.enable=true");
         change("acl grant alice --read queue --write queue-dead --group queue");
         change("acl grant alice --operation alter-configs --group queue");
         user.admin()
                 .alterConfigs(
                         new ConfigResource.Group(QUEUE),
-                        Map.of(setting + "topic.name", "queue-dead"),
+                        // The dead letters only refer to their records.
+                        Map.of(
+                                setting + "topic.name",
+                                "queue-dead",
+                                setting + "copy.record.enable",
+                                "false"),
                         List.of());
         cluster.awaitMetadataSync();
-        // The dead letter of this record only refers to it.
         var large = "x".repeat(3_000);
         produce(admin, QUEUE, "accepted", "dead", large, "delayed");
         workUntil(

@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.protobuf.ByteString;
+
 import dev.weir.api.internal.v1.SaveResendOffsetRequest;
 import dev.weir.api.internal.v1.SharePeerServiceGrpc;
 import dev.weir.api.v1.ResendDeadLettersResponse;
@@ -28,10 +30,13 @@ import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.client.Worker;
 import dev.weir.client.WorkerConfig;
+import dev.weir.record.RecordBatchBuilder;
 import dev.weir.record.RecordHeader;
 
 import io.grpc.ManagedChannelBuilder;
 
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -42,6 +47,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -106,9 +112,59 @@ class DeadLettersTest {
         assertThat(resent.getValue().toStringUtf8()).isEqualTo("job");
     }
 
+    /// See https://github.com/apache/pulsar/issues/21954 for a record that fits only compressed,
+    /// and https://github.com/getsentry/sentry-kafka-schemas/pull/482 for equal limits.
+    @ParameterizedTest
+    @CsvSource({"compressed, 1048588", "at-the-limit, 1048588", "at-a-higher-limit, 1000"})
+    void letterContainsEveryRecordThatItsSourceAcceptedAndIsResent(String name, String limit) {
+        create(name, Map.of(ENABLE, "true", "max.message.bytes", limit));
+        boolean isCompressed = name.equals("compressed");
+        var large = new byte[isCompressed ? 1_800_000 : 1_048_516];
+        if (!isCompressed) {
+            new Random(1).nextBytes(large);
+            assertThat(RecordBatchBuilder.singleRecordBatchBytes(null, large, List.of()))
+                    .isEqualTo(1_048_588);
+        }
+        var values = List.of(ByteString.copyFrom(large), ByteString.copyFromUtf8("small"));
+        try (var producer = kafkaProducer(isCompressed ? "zstd" : "none")) {
+            for (var value : values) {
+                var record =
+                        new org.apache.kafka.clients.producer.ProducerRecord<byte[], byte[]>(
+                                name, value.toByteArray());
+                var sent = producer.send(record);
+                producer.flush();
+                assertThat(sent).succeedsWithin(Duration.ZERO);
+            }
+        }
+        try (var _ = rejectAll(name)) {
+            awaitDeadLetters(name, 2);
+        }
+        client.admin().deleteRecords(Map.of(new TopicPartition(name, 0), StartPosition.at(2)));
+
+        assertThat(resend(name).getResent()).isEqualTo(2);
+
+        assertThat(read(name).stream().map(record -> record.getValue().hashCode()))
+                .containsExactlyInAnyOrderElementsOf(
+                        values.stream().map(ByteString::hashCode).toList());
+    }
+
     @Test
-    void recordThatIsTooLargeBecomesHeadersAndIsResentFromItsSource() {
-        create("large", Map.of(ENABLE, "true", "max.message.bytes", "10100"));
+    void deadLetterTopicKeepsItsSizeLimitForOtherRecords() {
+        create("limited", Map.of(ENABLE, "true", "max.message.bytes", "200"));
+        var value = Arrays.toString(new Random(1).longs(100).toArray());
+
+        assertThatThrownBy(() -> append("limited-dead", value, Map.of("trace", "7")))
+                .hasMessageContaining("200");
+    }
+
+    @Test
+    void letterWithoutItsRecordIsResentFromItsSource() {
+        create("large", Map.of(ENABLE, "true"));
+        client.admin()
+                .alterConfigs(
+                        new ConfigResource.Group("large"),
+                        Map.of("errors.deadletterqueue.copy.record.enable", "false"),
+                        List.of());
         append("large", "a".repeat(10_000), Map.of());
         append("large", "b".repeat(10_000), Map.of());
         try (var _ = rejectAll("large")) {
@@ -123,7 +179,8 @@ class DeadLettersTest {
                 .allSatisfy(
                         letter -> {
                             assertThat(letter.hasValue()).isFalse();
-                            assertThat(headers(letter)).contains("__dlq.errors.omitted=too_large");
+                            assertThat(headers(letter))
+                                    .contains("__dlq.errors.omitted=copy_disabled");
                         });
         assertThat(response.getSkipped()).isEqualTo(1);
         assertThat(read("large")).extracting(StoredRecord::getOffset).containsExactly(1L, 2L);
@@ -318,8 +375,8 @@ class DeadLettersTest {
     }
 
     @Test
-    void recordIsKeptWhileTheLeaderRefusesItsDeadLetter() {
-        create("refused", Map.of(ENABLE, "true", "max.message.bytes", "70"));
+    void recordIsKeptWhileItsDeadLetterIsRefused() {
+        create("refused", Map.of(ENABLE, "true", "value.schema.validation", "id"));
         append("refused", "job", Map.of());
 
         try (var _ = rejectAll("refused")) {
@@ -333,8 +390,7 @@ class DeadLettersTest {
         var explanation =
                 client.admin().explainRecord(new TopicPartition("refused", 0), 0, "refused");
         assertThat(explanation.toString())
-                .containsSubsequence(
-                        "SHARE_RECORD_ARCHIVING", "MESSAGE_TOO_LARGE", "RECORD_READABLE");
+                .containsSubsequence("SHARE_RECORD_ARCHIVING", "INVALID_RECORD", "RECORD_READABLE");
     }
 
     @Test
@@ -357,6 +413,16 @@ class DeadLettersTest {
                         new ConfigResource.Group(name),
                         Map.of("errors.deadletterqueue.topic.name", name + "-dead"),
                         List.of());
+    }
+
+    private static KafkaProducer<byte[], byte[]> kafkaProducer(String compression) {
+        return new KafkaProducer<>(
+                Map.of(
+                        "bootstrap.servers", cluster.bootstrap(),
+                        "compression.type", compression,
+                        "max.request.size", 2_000_000),
+                new ByteArraySerializer(),
+                new ByteArraySerializer());
     }
 
     private static Authorizer.Action write(String topic) {

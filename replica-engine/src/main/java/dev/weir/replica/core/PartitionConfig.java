@@ -18,6 +18,8 @@ import java.util.Objects;
 /// @param usesLogAppendTime whether the leader replaces record timestamps with its own time
 ///   (KIP-32)
 /// @param tracksKeys whether the leader keeps the hashes of recent keys, for conditional appends
+/// @param sizeExemptionHeader the name of a record header that exempts a batch of only that record
+///   from `maxBatchBytes`; empty if there is none
 public record PartitionConfig(
         Durability durability,
         int minInsyncReplicas,
@@ -25,7 +27,8 @@ public record PartitionConfig(
         long timestampBeforeMaxMs,
         int maxBatchBytes,
         boolean usesLogAppendTime,
-        boolean tracksKeys) {
+        boolean tracksKeys,
+        String sizeExemptionHeader) {
 
     /// One hour, in milliseconds.
     public static final long DEFAULT_TIMESTAMP_AFTER_MAX_MS = 60 * 60 * 1000L;
@@ -53,6 +56,26 @@ public record PartitionConfig(
                 Integer.MAX_VALUE,
                 false,
                 false);
+    }
+
+    /// Creates a configuration whose limit on the batch size has no exemption.
+    public PartitionConfig(
+            Durability durability,
+            int minInsyncReplicas,
+            long timestampAfterMaxMs,
+            long timestampBeforeMaxMs,
+            int maxBatchBytes,
+            boolean usesLogAppendTime,
+            boolean tracksKeys) {
+        this(
+                durability,
+                minInsyncReplicas,
+                timestampAfterMaxMs,
+                timestampBeforeMaxMs,
+                maxBatchBytes,
+                usesLogAppendTime,
+                tracksKeys,
+                "");
     }
 
     public PartitionConfig {

@@ -16,6 +16,7 @@ import dev.weir.mailbox.Mailbox;
 import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
 import dev.weir.record.RecordBatch;
+import dev.weir.record.RecordReader;
 import dev.weir.record.TimestampRangeCheck;
 import dev.weir.record.TimestampType;
 import dev.weir.replica.FetchListener;
@@ -172,17 +173,42 @@ public final class LocalPartition implements Partition {
     }
 
     private BatchValidationResult check(ProduceParams command) {
+        var result = check(command, maxBatchBytes);
+        var header = config.sizeExemptionHeader();
+        boolean isTooLarge =
+                result instanceof BatchValidationResult.TooLarge
+                        || result instanceof BatchValidationResult.RecordTooLarge;
+        if (isTooLarge
+                && !header.isEmpty()
+                && check(command, services.maxBatchBytes())
+                        instanceof BatchValidationResult.Valid valid
+                && isOneRecordWithHeader(valid.batch(), header)) {
+            return valid;
+        }
+        return result;
+    }
+
+    private static boolean isOneRecordWithHeader(RecordBatch batch, String name) {
+        if (batch.recordCount() != 1) {
+            return false;
+        }
+        try (var reader = RecordReader.open(batch)) {
+            return reader.next().headers().stream().anyMatch(each -> each.key().equals(name));
+        }
+    }
+
+    private BatchValidationResult check(ProduceParams command, int limitBytes) {
         var batch = command.batch();
         int at = batch.position();
         int bytes = batch.remaining();
         // A batch copied from another log may contain records without a key from before its topic
         // was compacted.
         if (command.keepsOffsets()) {
-            return BatchValidator.checkForCopy(batch, at, bytes, maxBatchBytes);
+            return BatchValidator.checkForCopy(batch, at, bytes, limitBytes);
         }
         return compaction.isEnabled()
-                ? BatchValidator.checkForKeyedAppend(batch, at, bytes, maxBatchBytes)
-                : BatchValidator.checkForAppend(batch, at, bytes, maxBatchBytes);
+                ? BatchValidator.checkForKeyedAppend(batch, at, bytes, limitBytes)
+                : BatchValidator.checkForAppend(batch, at, bytes, limitBytes);
     }
 
     /// Applies the topic's timestamp limits. Reads the records again only if one can be outside

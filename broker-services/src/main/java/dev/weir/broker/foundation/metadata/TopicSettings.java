@@ -24,6 +24,10 @@ import java.util.UUID;
 /// [ConfigResolver].
 public record TopicSettings(PartitionConfig partition, LogConfig log) {
 
+    /// The header that marks a dead letter. A dead-letter topic accepts such a record whatever its
+    /// `max.message.bytes`, because a letter is larger than the record that its source accepted.
+    public static final String DEAD_LETTER_HEADER = "__dlq.errors.group";
+
     /// Resolves the settings of one topic.
     ///
     /// @param file the values of dynamic keys in this broker's configuration file
@@ -50,7 +54,10 @@ public record TopicSettings(PartitionConfig partition, LogConfig log) {
                         lookup.number(ConfigKeys.TIMESTAMP_BEFORE_MAX_MS),
                         Math.toIntExact(lookup.number(ConfigKeys.MAX_MESSAGE_BYTES)),
                         lookup.has(ConfigKeys.TIMESTAMP_TYPE, ConfigKeys.LOG_APPEND_TIME),
-                        lookup.has(ConfigKeys.CONDITIONAL_APPEND_ENABLE, "true")),
+                        lookup.has(ConfigKeys.CONDITIONAL_APPEND_ENABLE, "true"),
+                        lookup.has(ConfigKeys.DEAD_LETTER_ENABLE, "true")
+                                ? DEAD_LETTER_HEADER
+                                : ""),
                 new LogConfig(
                         Math.toIntExact(lookup.number(ConfigKeys.SEGMENT_BYTES)),
                         lookup.number(ConfigKeys.SEGMENT_MS),

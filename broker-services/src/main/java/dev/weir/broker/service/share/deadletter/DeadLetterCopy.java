@@ -27,7 +27,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
 
 /// One attempt to copy records that a share group has given up to its dead-letter topic.
 ///
@@ -119,7 +118,7 @@ final class DeadLetterCopy {
             RequestContext caller, String source, TopicIdPartition target) {
         var step = "reading the source topic";
         try (var transfer = new RecordTransfer(services, caller)) {
-            var letters = buildLetters(transfer, source, target.topicId());
+            var letters = buildLetters(transfer, source);
             step = "writing to partition " + target.partition() + " of the dead-letter topic";
             transfer.append(Map.of(target, letters));
             var offsets =
@@ -134,7 +133,7 @@ final class DeadLetterCopy {
     }
 
     /// Returns the dead letters for the first records of the task; at least one.
-    private List<Record> buildLetters(RecordTransfer transfer, String source, UUID target) {
+    private List<Record> buildLetters(RecordTransfer transfer, String source) {
         if (!Boolean.parseBoolean(setting(GroupConfigKeys.DEAD_LETTER_COPY_RECORD))) {
             return task.letters().stream()
                     .map(letter -> withoutRecord(source, letter, Omission.COPY_DISABLED))
@@ -159,7 +158,7 @@ final class DeadLetterCopy {
             var origin = origin(source, letter);
             letters.add(
                     record.map(found -> DeadLetterFormat.withRecord(origin, letter, found))
-                            .filter(complete -> transfer.fits(target, complete))
+                            .filter(RecordTransfer::isStorable)
                             .orElseGet(() -> withoutRecord(source, letter, omission)));
         }
         return letters;

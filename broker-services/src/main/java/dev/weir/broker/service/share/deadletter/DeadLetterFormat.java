@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share.deadletter;
 
+import dev.weir.broker.foundation.metadata.TopicSettings;
 import dev.weir.broker.service.group.share.core.ShareTask;
 import dev.weir.record.Record;
 import dev.weir.record.RecordHeader;
@@ -21,7 +22,7 @@ final class DeadLetterFormat {
     private static final String TOPIC_ID = PREFIX + "topic.id";
     private static final String PARTITION = PREFIX + "partition";
     private static final String OFFSET = PREFIX + "offset";
-    private static final String GROUP = PREFIX + "group";
+    private static final String GROUP = TopicSettings.DEAD_LETTER_HEADER;
     private static final String DELIVERY_COUNT = PREFIX + "delivery.count";
     private static final String MESSAGE = PREFIX + "message";
     private static final String OMITTED = PREFIX + "omitted";

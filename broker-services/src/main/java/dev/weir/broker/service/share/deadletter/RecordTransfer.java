@@ -47,6 +47,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
@@ -65,6 +66,9 @@ final class RecordTransfer implements AutoCloseable {
     private static final int MAX_READ_BYTES = 512 << 10;
 
     private static final long TIMEOUT_MS = 15_000;
+
+    private static final List<Compression> CODECS =
+            List.of(Compression.ZSTD, Compression.GZIP, Compression.LZ4, Compression.SNAPPY);
 
     /// The node's components that transfers use.
     record Services(
@@ -169,9 +173,10 @@ final class RecordTransfer implements AutoCloseable {
         return memory.heldBytes() > MAX_READ_BYTES;
     }
 
-    /// Returns whether a topic accepts a record of this size without compression.
-    boolean fits(UUID topicId, Record record) {
-        return batchBytes(record) <= maxBatchBytes(topicId);
+    /// Returns whether a record is within the size that a node accepts for any topic.
+    static boolean isStorable(Record record) {
+        return batchBytes(record)
+                <= ConfigKeys.effectiveValue(ConfigKeys.MAX_MESSAGE_BYTES, Long.MAX_VALUE);
     }
 
     /// Returns why a topic's leader would refuse a record, or empty if it would accept it. One
@@ -230,20 +235,43 @@ final class RecordTransfer implements AutoCloseable {
         memory.release();
     }
 
+    /// Returns batches of at most `maxBytes`. A record that exceeds this has a batch of its own.
     private static List<ByteBuffer> batches(List<Record> records, int maxBytes) {
         long nowMs = System.currentTimeMillis();
-        var builders = new ArrayList<RecordBatchBuilder>();
-        for (var record : records) {
-            while (builders.isEmpty()
-                    || !builders.getLast()
-                            .tryAppend(nowMs, record.key(), record.value(), record.headers())) {
-                // A record above the limit can have been accepted in a compressed batch.
-                int neededBytes = batchBytes(record);
-                var compression = neededBytes > maxBytes ? Compression.ZSTD : Compression.NONE;
-                builders.add(new RecordBatchBuilder(compression, Math.max(neededBytes, maxBytes)));
+        var batches = new ArrayList<ByteBuffer>();
+        int limitBytes = Math.max(maxBytes, RecordBatchFormat.HEADER_BYTES);
+        int next = 0;
+        while (next < records.size()) {
+            var builder = new RecordBatchBuilder(Compression.NONE, limitBytes);
+            while (next < records.size() && tryAppend(builder, records.get(next), nowMs)) {
+                next++;
             }
+            batches.add(
+                    builder.isEmpty()
+                            ? compress(records.get(next++), maxBytes, nowMs)
+                            : builder.build());
         }
-        return builders.stream().map(RecordBatchBuilder::build).toList();
+        return batches;
+    }
+
+    /// Returns a batch of one record that its producer may have compressed to fit a limit. It has
+    /// the first codec with which it fits `maxBytes`, or else the one that makes it smallest.
+    private static ByteBuffer compress(Record record, int maxBytes, long nowMs) {
+        ByteBuffer smallest = null;
+        for (var codec : CODECS) {
+            var builder = new RecordBatchBuilder(codec, batchBytes(record));
+            var _ = tryAppend(builder, record, nowMs);
+            var batch = builder.build();
+            if (batch.limit() <= maxBytes) {
+                return batch;
+            }
+            smallest = smallest == null || batch.limit() < smallest.limit() ? batch : smallest;
+        }
+        return Objects.requireNonNull(smallest);
+    }
+
+    private static boolean tryAppend(RecordBatchBuilder builder, Record record, long nowMs) {
+        return builder.tryAppend(nowMs, record.key(), record.value(), record.headers());
     }
 
     /// Returns an upper bound for the size of a batch that contains only this record.
