@@ -23,6 +23,8 @@ final class ShareFaultInjector {
         CHANGE_LEADER(500),
         ADD_PARTITION(300),
         FAIL_DEAD_LETTER_TOPIC(500),
+        /// Changes a setting that the model ignores, but that makes the group scan again.
+        DROP_READ_AHEAD(500),
         ELECT_UNCLEANLY(200),
         ELECT_FORMER_LEADER(150),
         DELETE_RECORDS(200),
@@ -82,6 +84,10 @@ final class ShareFaultInjector {
                 }
             }
             case FAIL_DEAD_LETTER_TOPIC -> simulation.failDeadLetterTopic(engine.nextInt(3_000));
+            case DROP_READ_AHEAD ->
+                    simulation.configure(
+                            GroupConfigKeys.SHARE_ISOLATION_LEVEL,
+                            engine.chance(500) ? "read_committed" : "read_uncommitted");
             case ELECT_UNCLEANLY -> partition.electUncleanly(engine.pick(2, 10, 200));
             case ELECT_FORMER_LEADER -> partition.electFormerLeader();
             case DELETE_RECORDS -> partition.deletePrefix();

@@ -231,6 +231,12 @@ final class ShareMutations {
                             "unverified.onRepeated(holder, repeated);",
                             ""),
                     inShare(
+                            "skips the records that it has read ahead and dropped",
+                            "LOST ORDER",
+                            "SharePartition",
+                            "nextOffset = dropped.getFirst().offset;",
+                            ""),
+                    inShare(
                             "does not wake waiting sessions",
                             "STUCK",
                             "ShareGroup",

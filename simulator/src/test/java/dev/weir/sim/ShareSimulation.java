@@ -8,6 +8,7 @@ import dev.weir.broker.service.group.core.GroupEffect;
 import dev.weir.broker.service.group.core.GroupEvent;
 import dev.weir.broker.service.group.core.GroupMemoryBudget;
 import dev.weir.broker.service.group.core.GroupStateRecord;
+import dev.weir.broker.service.group.share.core.RecordMemoryBudget;
 import dev.weir.broker.service.group.share.core.ShareEvent;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;
 import dev.weir.broker.service.group.share.core.ShareResult;
@@ -463,7 +464,8 @@ final class ShareSimulation extends CoordinatorSimulation {
 
     @Override
     ObservedGroupShard newShard(int leaderEpoch) {
-        return new RecordingShard(leaderEpoch, new GroupMemoryBudget(plan.memoryBytes()));
+        var records = new RecordMemoryBudget(plan.memoryBytes() / 3);
+        return new RecordingShard(leaderEpoch, new GroupMemoryBudget(plan.memoryBytes(), records));
     }
 
     /// Adds the inputs of a coordinator to the history.

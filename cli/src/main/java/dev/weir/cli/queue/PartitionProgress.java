@@ -92,9 +92,9 @@ record PartitionProgress(ShareGroupPartition state) {
             case SHARE_PARTITION_LIMIT_LOCKS -> "at share.partition.max.record.locks";
             case SHARE_PARTITION_LIMIT_PENDING_RECORDS -> "at share.partition.max.pending.records";
             case SHARE_PARTITION_LIMIT_DISK -> "by a full disk on the coordinator";
-            case SHARE_PARTITION_LIMIT_MEMORY -> "at the memory limit of the group's owner";
+            case SHARE_PARTITION_LIMIT_MEMORY -> "at its share of the coordinator's memory";
             case SHARE_PARTITION_LIMIT_ORDERING_CHANGE ->
-                    "until the records from before share.ordering=key are finished";
+                    "until the keys of the backlog are read for share.ordering=key";
             case UNRECOGNIZED -> "at a limit that 'weir explain group' names";
         };
     }

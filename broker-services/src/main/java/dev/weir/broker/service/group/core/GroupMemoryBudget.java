@@ -3,6 +3,7 @@ package dev.weir.broker.service.group.core;
 
 import dev.weir.broker.service.coordinator.runtime.core.FairShareWithExcess;
 import dev.weir.broker.service.coordinator.runtime.core.ShardMemoryLimit;
+import dev.weir.broker.service.group.share.core.RecordMemoryBudget;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.common.limits.ResourceUsage;
 import dev.weir.common.validation.TopicNameValidator;
@@ -28,7 +29,10 @@ import java.util.Map;
 /// Super users may create groups up to the limit, because a restore or a migration makes them the
 /// owner of the groups of all users.
 ///
-/// Not thread-safe, except for [#usedBytes].
+/// The unfinished records of share groups have their own [RecordMemoryBudget], whose limit follows
+/// this one.
+///
+/// Not thread-safe, except for [#usedBytes] and [#groupBytes].
 public final class GroupMemoryBudget {
 
     /// The name of this resource in a [ResourceUsage].
@@ -39,6 +43,10 @@ public final class GroupMemoryBudget {
     private static final int SYSTEM_OVERDRAFT_DIVISOR = 16;
 
     private static final int RESERVE_DIVISOR = 4;
+
+    /// With the default heap, this has space for the default number of one partition's pending
+    /// records, and for other queues beside it.
+    private static final double RECORDS_FACTOR = 2.5;
 
     /// More nodes raise the limit by at most this factor, because the node that collects the
     /// cluster's health holds a report of all groups.
@@ -51,6 +59,7 @@ public final class GroupMemoryBudget {
     private final ShardMemoryLimit limit;
     private final FairShareWithExcess shares;
     private final FairShareWithExcess reserve;
+    private final RecordMemoryBudget records;
 
     /// The temporary bytes that are counted in [#shares]. They are the first to be released.
     private final Map<ResourceOwner, Long> beyondReserve = new HashMap<>();
@@ -66,8 +75,18 @@ public final class GroupMemoryBudget {
         this(new ShardMemoryLimit(limitBytes));
     }
 
+    /// Creates a budget whose limit for the unfinished records of share groups is given.
+    public GroupMemoryBudget(long limitBytes, RecordMemoryBudget records) {
+        this(new ShardMemoryLimit(limitBytes), records);
+    }
+
     GroupMemoryBudget(ShardMemoryLimit limit) {
+        this(limit, new RecordMemoryBudget(recordBytes(limit.baseBytes())));
+    }
+
+    private GroupMemoryBudget(ShardMemoryLimit limit, RecordMemoryBudget records) {
         this.limit = limit;
+        this.records = records;
         this.shares = new FairShareWithExcess(limit.baseBytes());
         this.reserve = new FairShareWithExcess(reserveBytes(limit.baseBytes()));
     }
@@ -76,7 +95,15 @@ public final class GroupMemoryBudget {
         return Math.max(1, limitBytes / RESERVE_DIVISOR);
     }
 
-    /// Adapts the limit to the placement of the offsets topic. The reserve follows it.
+    private static long recordBytes(long limitBytes) {
+        return (long) (limitBytes * RECORDS_FACTOR);
+    }
+
+    RecordMemoryBudget records() {
+        return records;
+    }
+
+    /// Adapts the limit to the placement of the offsets topic. The other limits follow it.
     void updateLimit(int partition, ClusterImage image) {
         long limitBytes =
                 limit.bytes(
@@ -84,6 +111,7 @@ public final class GroupMemoryBudget {
         if (limitBytes != limitBytes()) {
             shares.setLimit(limitBytes);
             reserve.setLimit(reserveBytes(limitBytes));
+            records.setLimit(recordBytes(limitBytes));
             usage = null;
         }
     }
@@ -94,8 +122,14 @@ public final class GroupMemoryBudget {
         return limitBytes + limitBytes / RESERVE_DIVISOR;
     }
 
-    /// Returns the number of bytes in use, including those for open transactions.
+    /// Returns the number of bytes in use, including those for open transactions and for the
+    /// unfinished records of share groups.
     public long usedBytes() {
+        return usedBytes + records.usedBytes();
+    }
+
+    /// Like [#usedBytes], without the unfinished records.
+    long groupBytes() {
         return usedBytes;
     }
 

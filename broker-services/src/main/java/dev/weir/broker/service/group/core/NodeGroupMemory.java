@@ -2,6 +2,7 @@
 package dev.weir.broker.service.group.core;
 
 import dev.weir.broker.service.coordinator.runtime.core.ShardMemoryLimit;
+import dev.weir.broker.service.group.share.core.RecordMemoryBudget;
 import dev.weir.common.limits.ResourceUsage;
 
 import java.util.Comparator;
@@ -23,6 +24,10 @@ public final class NodeGroupMemory {
     /// The name of [#fullestPartition] in a [ResourceUsage].
     public static final String PARTITION_RESOURCE = "consumer-groups-partition";
 
+    /// The unfinished records of all share groups may take this many times the limit of one
+    /// partition, which is an eighth of the heap.
+    private static final int RECORDS_FACTOR = 20;
+
     private final List<GroupMemoryBudget> budgets;
     private final long partitionLimitBytes;
     private volatile ResourceUsage usage;
@@ -38,6 +43,9 @@ public final class NodeGroupMemory {
         partitionLimitBytes = limit.baseBytes();
         budgets =
                 Stream.generate(() -> new GroupMemoryBudget(limit)).limit(partitionCount).toList();
+        RecordMemoryBudget.limitTogether(
+                budgets.stream().map(GroupMemoryBudget::records).toList(),
+                Math.min(partitionLimitBytes, Long.MAX_VALUE / RECORDS_FACTOR) * RECORDS_FACTOR);
         usage = ResourceUsage.sum(GroupMemoryBudget.RESOURCE, partitionLimitBytes, List.of());
         fullestPartition = ResourceUsage.sum(PARTITION_RESOURCE, partitionLimitBytes, List.of());
     }
@@ -73,8 +81,9 @@ public final class NodeGroupMemory {
         return fullestPartition;
     }
 
-    /// Returns the number of bytes in use, including those for open transactions.
+    /// Returns the number of bytes in use, including those for open transactions, but not the
+    /// unfinished records of share groups.
     public long usedBytes() {
-        return budgets.stream().mapToLong(GroupMemoryBudget::usedBytes).sum();
+        return budgets.stream().mapToLong(GroupMemoryBudget::groupBytes).sum();
     }
 }

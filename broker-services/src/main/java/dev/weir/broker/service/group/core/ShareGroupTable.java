@@ -18,6 +18,7 @@ import dev.weir.metadata.image.ClusterImage;
 
 import org.jspecify.annotations.Nullable;
 
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -38,9 +39,8 @@ import java.util.function.Supplier;
 /// Not thread-safe: driven by its [GroupCoordinatorShard].
 final class ShareGroupTable {
 
-    /// Unfinished records leave this much of their owner's memory, or a sixteenth of a small
-    /// budget, so that a backlog does not prevent new groups and partitions.
-    private static final long MAX_HEADROOM_BYTES = 64 << 10;
+    /// The shortest time between two searches for records that can be dropped.
+    private static final int RECLAIM_INTERVAL_MS = 1_000;
 
     private final GroupMemoryBudget memory;
     private final GroupDiskBudget disk;
@@ -57,6 +57,8 @@ final class ShareGroupTable {
 
     private CoordinatorTimestamp time = new CoordinatorTimestamp(0, 0);
     private long lastTaskId;
+    private boolean isMemoryWanted;
+    private long nextReclaimMs = Long.MIN_VALUE;
 
     /// @param result supplies the result that the shard is accumulating
     /// @param image supplies the shard's latest metadata
@@ -158,6 +160,36 @@ final class ShareGroupTable {
 
     void drain(CoordinatorTimestamp now) {
         time = now;
+        drainDirtyGroups();
+        if (isMemoryWanted && now.nowMs() >= nextReclaimMs) {
+            nextReclaimMs = now.nowMs() + RECLAIM_INTERVAL_MS;
+            reclaimMemory();
+        }
+        // A partition that still lacks memory asks again.
+        isMemoryWanted = false;
+    }
+
+    /// Has the groups that hold more than their share drop records that they have only read ahead.
+    /// A group may grow to the size of the free memory, and is shrunk only above twice that, so
+    /// that groups do not take turns at dropping and reading the same records.
+    private void reclaimMemory() {
+        var largestFirst =
+                groups.values().stream()
+                        .filter(hosted -> hosted.recordCharges.totalBytes() > 0)
+                        .sorted(Comparator.comparingLong(HostedGroup::activeRecordBytes).reversed())
+                        .toList();
+        for (var hosted : largestFirst) {
+            long activeBytes = hosted.activeRecordBytes();
+            long freeBytes = hosted.freeRecordBytes();
+            if (activeBytes / 2 > freeBytes || memory.records().isNearlyFull(hosted.owner())) {
+                long keptBytes = (activeBytes + freeBytes) / 2;
+                change(hosted.name, null, group -> group.limitReadAhead(keptBytes));
+                drainDirtyGroups();
+            }
+        }
+    }
+
+    private void drainDirtyGroups() {
         while (!dirtyGroups.isEmpty()) {
             var name = dirtyGroups.getFirst();
             change(name, null, ShareGroup::drain);
@@ -206,8 +238,9 @@ final class ShareGroupTable {
     private final class HostedGroup implements ShareGroupHost {
         private final String name;
         private final GroupCharges stateCharges = new GroupCharges(memory::add);
-        private final GroupCharges recordCharges = new GroupCharges(memory::add);
+        private final GroupCharges recordCharges = new GroupCharges(memory.records()::add);
         private final ShareGroup group;
+        private long pendingRecordBytes;
         private @Nullable ResourceOwner caller;
 
         /// Pays for the disk space of the writes that are deferred to the drain.
@@ -221,6 +254,7 @@ final class ShareGroupTable {
         void release() {
             stateCharges.resize(0, null);
             recordCharges.resize(0, null);
+            chargePendingRecords(-pendingRecordBytes);
         }
 
         private ResourceOwner payer() {
@@ -323,9 +357,29 @@ final class ShareGroupTable {
         }
 
         @Override
-        public boolean admitsRecords(long bytes) {
-            long headroomBytes = Math.min(MAX_HEADROOM_BYTES, memory.limitBytes() / 16);
-            return bytes <= 0 || memory.admits(owner(), bytes + headroomBytes, true);
+        public long freeRecordBytes() {
+            return memory.records().freeBytes(owner());
+        }
+
+        @Override
+        public long freePendingRecordBytes() {
+            return memory.records().freePendingBytes(owner());
+        }
+
+        @Override
+        public long activeRecordBytes() {
+            return Math.max(0, recordCharges.totalBytes() - pendingRecordBytes);
+        }
+
+        @Override
+        public void chargePendingRecords(long bytes) {
+            pendingRecordBytes += bytes;
+            memory.records().addPending(bytes);
+        }
+
+        @Override
+        public void requestRecordMemory() {
+            isMemoryWanted = true;
         }
 
         @Override

@@ -149,21 +149,62 @@ class ShareDeliveryTest {
     }
 
     @Test
-    void orderingStartsWhenUnorderedRecordsAreFinishedAndEndsAtOnce() {
+    void orderingStartsBehindALockedRecordAndEndsAtOnce() {
         group.append(1, 1);
         first.acquire(1);
         group.configure("share.ordering", "key");
         group.configure("share.partition.max.pending.records", 100);
         group.append(200, 1);
         assertThat(second.acquire(200)).isEmpty();
-        assertThat(group.state().limit()).isEqualTo(Limit.ORDERING_CHANGE);
+        assertThat(group.inspect(1).blockingOffset()).hasValue(0);
 
         first.acknowledge(ACCEPT, 0, 0);
+        group.advance(1_000);
         assertThat(group.state().counts()).isEqualTo(new Counts(1, 100, 0, 0, 0));
         assertThat(group.state().limit()).isEqualTo(Limit.PENDING_RECORDS);
 
         group.configure("share.ordering", "none");
         assertThat(second.acquire(200)).containsExactly(new AcquiredRange(1, 200, 1));
+    }
+
+    @Test
+    void orderingCoversTheBacklogThatWasAdmittedWithoutIt() {
+        group.append(8, 2);
+        first.acquire(5);
+        first.acknowledge(RELEASE, 0, 3);
+        first.acknowledge(ACCEPT, 4, 4);
+        group.advance(1_000);
+        group.answersScans = false;
+
+        group.configure("share.ordering", "key");
+        assertThat(second.acquire(8)).isEmpty();
+        assertThat(group.state().limit()).isEqualTo(Limit.ORDERING_CHANGE);
+        group.answersScans = true;
+        group.failOver();
+
+        assertThat(second.acquire(8)).containsExactly(new AcquiredRange(0, 1, 2));
+        group.failOver();
+        second.acknowledge(ACCEPT, 0, 0);
+        assertThat(second.acquire(8)).containsExactly(new AcquiredRange(2, 2, 2));
+        second.acknowledge(ACCEPT, 2, 2);
+        assertThat(second.acquire(8)).containsExactly(new AcquiredRange(6, 6, 1));
+    }
+
+    /// See https://github.com/apache/pulsar/pull/26236, where reading ahead at the end of the log
+    /// stalled the records whose delay had ended.
+    @Test
+    void retryIsDeliveredWhileAScanWaitsAtTheEndOfTheLog() {
+        group.configure("share.ordering", "key");
+        group.append(3, 1);
+        first.acquire(3);
+        first.acknowledge(RELEASE, 0, 0);
+        long callId = second.await();
+        assertThat(group.scans).isNotEmpty();
+
+        group.advance(1_000);
+
+        assertThat(group.coordinator.effectsFor(callId))
+                .containsExactly(new GroupEffect.ShareReply(callId, new ShareResult.Awaited(true)));
     }
 
     @Test

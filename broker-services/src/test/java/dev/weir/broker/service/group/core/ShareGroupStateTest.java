@@ -180,7 +180,8 @@ class ShareGroupStateTest {
             next = ranges.getLast().lastOffset() + 1;
         }
         assertThat(group.state().limit()).isEqualTo(Limit.MEMORY);
-        assertThat(coordinator.shard.usedBytes()).isLessThan(40_000);
+        assertThat(coordinator.shard.usedBytes()).isLessThan(100_000);
+        assertThat(next).isLessThan(1_000);
 
         session.acknowledge(ACCEPT, 0, next - 1);
 
@@ -227,6 +228,30 @@ class ShareGroupStateTest {
         forEachPrefix(from, () -> assertNoneFinished(5, 199, 200, 399));
 
         assertThat(group.snapshot().partitions()).isEmpty();
+    }
+
+    @Test
+    void everyPrefixOfDroppingTheReadAheadSkipsAndRepeatsNoRecord() {
+        group.append(900, 1);
+        session.acquire(200);
+        session.acknowledge(ACCEPT, 150, 150);
+        session.poll(
+                ShareDemand.NONE,
+                false,
+                Acknowledgement.of(PARTITION, 0, 149, Acknowledgement.Type.UNDELIVERED),
+                Acknowledgement.of(PARTITION, 151, 199, Acknowledgement.Type.UNDELIVERED));
+        int from = coordinator.log.size();
+        group.call(heartbeat(-1));
+        group.advance(40_000);
+
+        forEachPrefix(
+                from,
+                () -> {
+                    assertNoneFinished(0, 149, 151, 256, 899);
+                    assertThat(group.inspect(150).state()).isEqualTo(RecordState.FINISHED);
+                });
+
+        assertThat(group.state().nextOffset()).isEqualTo(151);
     }
 
     @Test

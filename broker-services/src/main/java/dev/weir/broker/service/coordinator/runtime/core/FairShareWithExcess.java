@@ -53,6 +53,11 @@ public final class FairShareWithExcess {
         return withoutExcess.admitsNewItem(owner, sizeBytes + excessOf(owner));
     }
 
+    /// See [FairShare#ordinaryShareLeft].
+    public long ordinaryShareLeft(ResourceOwner owner) {
+        return Math.max(0, withoutExcess.ordinaryShareLeft(owner) - excessOf(owner));
+    }
+
     /// Returns how much of the limit remains, without the excess of other owners. May be negative.
     public long freeBytesFor(ResourceOwner owner) {
         return withoutExcess.limit() - withoutExcess.used() - excessOf(owner);

@@ -98,14 +98,9 @@ final class PartitionDeliveries {
 
     /// Brings the charge for the records' memory up to date.
     void updateCharge() {
-        long bytes = records.heapBytesWith(0);
+        long bytes = records.heapBytes();
         context.host.chargeRecords(bytes - chargedBytes);
         chargedBytes = bytes;
-    }
-
-    boolean hasMemoryFor(int addedRecords) {
-        return context.host.admitsRecords(
-                records.heapBytesWith(addedRecords) - records.heapBytesWith(0));
     }
 
     /// Restores the stored records below `nextOffset`. Their locks start again.
@@ -257,7 +252,8 @@ final class PartitionDeliveries {
         var given = new Status.Archiving(reason);
         boolean isUsable =
                 !reason.isEmpty()
-                        && context.host.admitsRecords(range.size() * ShareSizes.ofReason(given));
+                        && range.size() * ShareSizes.ofReason(given)
+                                <= context.host.freeRecordBytes();
         range.forEach(record -> archive(record, isUsable ? given : REJECTED));
         updateCharge();
     }

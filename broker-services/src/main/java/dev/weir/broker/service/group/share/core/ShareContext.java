@@ -29,6 +29,12 @@ final class ShareContext {
 
     ShareGroupConfig config = new ShareGroupConfig(Map.of());
 
+    /// The number of partitions in which the group has state.
+    int partitionCount;
+
+    /// Whether the group had a member or a waiting session at the last [ShareGroup#drain].
+    boolean hasWorkers;
+
     private long diskLimitedUntilMs = Long.MIN_VALUE;
 
     ShareContext(String group, ShareGroupHost host) {

@@ -66,6 +66,7 @@ public final class ShareGroup {
         stored.all(ShareRecord.Page.class)
                 .sorted(Comparator.comparingLong(ShareRecord.Page::firstOffset))
                 .forEachOrdered(this::restorePage);
+        topics.forEachPartition(SharePartition::onRestored);
         host.keepOrder();
     }
 
@@ -306,9 +307,21 @@ public final class ShareGroup {
         return context.timers.deadlineMs();
     }
 
+    /// Has the next [#drain] drop the records that the group has only read ahead, except for about
+    /// `keptBytes` of them. They are read again when workers need them.
+    public void limitReadAhead(long keptBytes) {
+        long partitionBytes = keptBytes / Math.max(1, context.partitionCount);
+        topics.forEachPartition(partition -> partition.limitReadAhead(partitionBytes));
+    }
+
     /// Writes the changed delivery state, starts the tasks that are due, and wakes waiting
     /// sessions.
     public void drain() {
+        boolean hasWorkers = !members.isEmpty() || !waiters.isEmpty();
+        if (hasWorkers != context.hasWorkers) {
+            context.hasWorkers = hasWorkers;
+            topics.forEachPartition(SharePartition::markDirty);
+        }
         for (var id : List.copyOf(context.dirtyPartitions)) {
             var partition = topics.find(id);
             if (partition != null) {

@@ -60,8 +60,21 @@ public interface ShareGroupHost {
     /// Charges heap for members, topics or sessions to the caller. A negative size releases it.
     void chargeState(long bytes);
 
-    /// Returns whether the [#owner] may add this much heap for unfinished records.
-    boolean admitsRecords(long bytes);
+    /// Returns how much heap the [#owner] may add for unfinished records; at least 0.
+    long freeRecordBytes();
+
+    /// See [RecordMemoryBudget#freePendingBytes].
+    long freePendingRecordBytes();
+
+    /// Returns the heap that is charged for the group's available and acquired records.
+    long activeRecordBytes();
+
+    /// Changes how much of the heap that [#chargeRecords] has charged is for pending records.
+    void chargePendingRecords(long bytes);
+
+    /// Asks the groups that hold more than their share to drop records that they have read ahead.
+    /// Takes effect after the current [ShareGroup#drain], and must be repeated while it is needed.
+    void requestRecordMemory();
 
     /// Charges heap for unfinished records to the [#owner]. A negative size releases it.
     void chargeRecords(long bytes);

@@ -88,9 +88,9 @@ public record ShareGroupSnapshot(
         LOCKS,
         /// `share.partition.max.pending.records` records are delayed, blocked or archiving.
         PENDING_RECORDS,
-        /// The group's owner has used up its share of the coordinator's memory.
+        /// The partition has used up its share of the coordinator's memory.
         MEMORY,
-        /// Order per key starts when the records that were admitted without it are finished.
+        /// Order per key was turned on, and the keys of the unfinished records are being read.
         ORDERING_CHANGE,
         /// The coordinator's disk is full, and has recently delayed a write of the group.
         DISK

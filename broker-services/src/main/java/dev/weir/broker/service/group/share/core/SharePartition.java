@@ -6,6 +6,7 @@ import dev.weir.broker.service.group.share.core.ShareRecord.Status;
 import dev.weir.broker.service.group.share.core.ShareResult.RecordState;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.record.PartitionState;
+import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
 
 import java.util.Optional;
@@ -19,6 +20,9 @@ import java.util.function.Supplier;
 /// requests *scans* from the leader, and *admits* the reported records to [PartitionDeliveries]
 /// until a limit is reached. It also requests the copies to the dead-letter topic.
 ///
+/// The records at the end that no worker has received are a cache. The partition drops them, and
+/// moves its position back, when its workers stop or other groups need the memory.
+///
 /// After an unclean election, an offset can belong to another record. Nothing is therefore acquired
 /// or copied until a scan has validated the position with the current leader; see
 /// [PositionValidation].
@@ -31,6 +35,13 @@ final class SharePartition {
 
     /// How long scans continue after a demand. It exceeds [ShareLimits#MAX_WAIT_MS].
     private static final int DEMAND_LIFETIME_MS = 60_000;
+
+    /// Replaces [#DEMAND_LIFETIME_MS] while the group has no members and no waiting sessions.
+    private static final int IDLE_DEMAND_LIFETIME_MS = 2_000;
+
+    /// A group without workers may keep this many records that it has read ahead, so that the lag
+    /// of a short backlog excludes transaction markers and filtered records.
+    private static final int IDLE_READ_AHEAD = 256;
 
     private static final int RETENTION_CHECK_INTERVAL_MS = 60_000;
     private static final int MEMORY_RETRY_MS = 1_000;
@@ -49,6 +60,7 @@ final class SharePartition {
     private final Supplier<ShareRecord.Topic> topic;
     private final PositionValidation validation;
     private final UnfinishedRecords records;
+    private final ReadAheadLimits limits;
     private final PartitionPages pages;
     private final TaskAttempts scans;
     private final TaskAttempts copies;
@@ -56,9 +68,16 @@ final class SharePartition {
 
     private ShareRecord.Header storedHeader;
     private long nextOffset;
-    private long wantedUntilMs = Long.MIN_VALUE;
+    private long lastDemandMs;
+    private boolean hasHadDemand;
     private int wantedRecords;
     private long lastScanMs;
+
+    /// The heap to which the next [#persist] reduces the records that were read ahead.
+    private long maxReadAheadBytes = Long.MAX_VALUE;
+
+    /// While order per key is starting, the records below this offset have their key hashes.
+    private long hashedEndOffset;
 
     /// @param topic supplies the group's current entry for the topic
     SharePartition(
@@ -71,12 +90,14 @@ final class SharePartition {
         nextOffset = header.nextOffset();
         validation = new PositionValidation(header);
         lastScanMs = context.nowMs();
+        lastDemandMs = context.nowMs();
         pages = new PartitionPages(context, id, stateEpoch);
         records =
                 new UnfinishedRecords(
                         context,
                         header.isOrdered() && context.config.isOrdered,
                         pages::onRecordChanged);
+        limits = new ReadAheadLimits(context, records);
         deliveries = new PartitionDeliveries(context, header, records, validation);
         scans = new TaskAttempts(context, 100, 5_000, this::markDirty);
         copies = new TaskAttempts(context, 1_000, 10_000, this::markDirty);
@@ -87,6 +108,17 @@ final class SharePartition {
     void restore(ShareRecord.Page page, LockHolders holders) {
         deliveries.restore(page, nextOffset, holders);
         pages.onLoaded(page, nextOffset);
+    }
+
+    /// Must follow the last call of [#restore].
+    void onRestored() {
+        records.onRestored(nextOffset);
+        updateCharge();
+    }
+
+    private void updateCharge() {
+        deliveries.updateCharge();
+        limits.updateCharge();
     }
 
     void markDirty() {
@@ -108,8 +140,16 @@ final class SharePartition {
     void onConfigChanged(ShareGroupConfig previous) {
         if (!context.config.scansLike(previous)) {
             scans.abandon();
+            hashedEndOffset = 0;
+            limitReadAhead(0);
         }
         records.onConfigChanged();
+        markDirty();
+    }
+
+    /// Has the next [#persist] drop the records that were read ahead beyond this much heap.
+    void limitReadAhead(long bytes) {
+        maxReadAheadBytes = Math.min(maxReadAheadBytes, bytes);
         markDirty();
     }
 
@@ -118,17 +158,31 @@ final class SharePartition {
         if (!isWanted() || maxRecords > wantedRecords) {
             markDirty();
         }
-        wantedUntilMs = context.nowMs() + DEMAND_LIFETIME_MS;
+        lastDemandMs = context.nowMs();
+        hasHadDemand = true;
         wantedRecords = maxRecords;
     }
 
     private boolean isWanted() {
-        return context.nowMs() < wantedUntilMs;
+        return hasHadDemand && untilIdleMs() > 0;
+    }
+
+    /// Returns the time until the workers count as stopped. It also starts when the partition is
+    /// loaded, so that they can find their new coordinator.
+    private long untilIdleMs() {
+        int lifetimeMs = context.hasWorkers ? DEMAND_LIFETIME_MS : IDLE_DEMAND_LIFETIME_MS;
+        return lastDemandMs + lifetimeMs - context.nowMs();
+    }
+
+    /// Returns whether order per key is configured, but the unfinished records were admitted
+    /// without their keys. None is delivered until further scans have reported those.
+    private boolean lacksKeys() {
+        return context.config.isOrdered && !records.isOrdered();
     }
 
     /// Returns how many records all sessions together could acquire now.
     int acquirableCount() {
-        return validation.isReadable()
+        return validation.isReadable() && !lacksKeys()
                 ? Math.min(records.availableCount(), records.freeLocks())
                 : 0;
     }
@@ -156,6 +210,8 @@ final class SharePartition {
             case ScanOutcome.Failed(var cause) -> scans.fail(cause);
             case ScanOutcome.Truncated(long offset, var version) ->
                     ifFromCurrentLeader(version, () -> truncate(offset, version));
+            case ScanOutcome.Summary summary when task.query().hashesKeys() && lacksKeys() ->
+                    ifFromCurrentLeader(summary.log(), () -> onKeys(task.query(), summary));
             case ScanOutcome.Summary summary ->
                     ifFromCurrentLeader(summary.log(), () -> onSummary(summary));
         }
@@ -169,6 +225,16 @@ final class SharePartition {
         } else if (!validation.isUnknownLeader(version.leaderEpoch())) {
             apply.run();
         }
+    }
+
+    private void onKeys(ScanQuery query, ScanOutcome.Summary summary) {
+        if (summary.nextOffset() <= query.offset()) {
+            scans.fail("the partition's leader cannot read the unfinished records yet");
+            return;
+        }
+        summary.runs().forEach(records::setKeyHashes);
+        hashedEndOffset = summary.nextOffset();
+        scans.clear();
     }
 
     private void onSummary(ScanOutcome.Summary summary) {
@@ -186,7 +252,7 @@ final class SharePartition {
         if (validation.mayHaveLostRecordsSinceValidation()) {
             deliveries.unverified.onLoss();
         }
-        deliveries.updateCharge();
+        updateCharge();
         onValidated(summary.log());
     }
 
@@ -205,13 +271,12 @@ final class SharePartition {
 
     /// Admits the records that fit, and returns the offset at which the next scan starts.
     private long admit(ScanOutcome.Summary summary, int maxRecords) {
-        int capacity = maxRecords;
-        while (!deliveries.hasMemoryFor(capacity)) {
-            capacity = capacity * 3 / 4;
-        }
+        updateCharge();
+        int capacity = Math.min(maxRecords, limits.capacity());
+        int maxPending = records.pendingCount() + pendingCapacity();
         for (var run : summary.runs()) {
             for (int i = 0; i < run.count(); i++) {
-                if (capacity == 0 || records.isAtPendingLimit()) {
+                if (capacity == 0 || records.pendingCount() >= maxPending) {
                     return run.firstOffset() + i;
                 }
                 records.add(UnfinishedRecord.of(run, i));
@@ -221,9 +286,16 @@ final class SharePartition {
         return summary.nextOffset();
     }
 
+    /// Returns by how many records the pending ones may grow, within the setting and the memory.
+    private int pendingCapacity() {
+        int configured = context.config.maxPendingRecords - records.pendingCount();
+        return Math.clamp(configured, 0, limits.pendingCapacity());
+    }
+
     private void truncate(long offset, LogVersion version) {
         nextOffset = Math.min(nextOffset, offset);
         deliveries.removeFrom(nextOffset);
+        records.onTruncated(nextOffset);
         // A reset to an offset beyond the end of the log ends here too, but has lost no records.
         if (validation.wasValidated()
                 || validation.mayHaveLostRecordsSinceValidation()
@@ -261,7 +333,7 @@ final class SharePartition {
     /// stored pages: the header's tombstone, or a header with a higher state epoch.
     void discard() {
         deliveries.removeFrom(0);
-        deliveries.updateCharge();
+        updateCharge();
         pages.write(records);
         context.host.keepOrder();
         scans.clear();
@@ -273,12 +345,50 @@ final class SharePartition {
     void persist() {
         deliveries.discardWithoutDeadLetterTopic();
         deliveries.unverified.removeEndedRepetitions();
-        records.maybeStartOrdering();
-        deliveries.updateCharge();
+        maybeStartOrdering();
         writeAbandoned();
         // A header that was stored without its pages would skip the newly admitted records.
         pages.write(records);
         writeHeader();
+        dropReadAhead();
+        updateCharge();
+    }
+
+    private void maybeStartOrdering() {
+        if (lacksKeys() && records.byOffset.ceilingKey(hashedEndOffset) == null) {
+            scans.abandon();
+            records.startOrdering();
+        }
+    }
+
+    /// Drops the records that were read ahead and are not to be kept. All other changes must have
+    /// been written, because the header is written before its pages here.
+    private void dropReadAhead() {
+        long kept = maxReadAheadBytes / records.recordBytes();
+        maxReadAheadBytes = Long.MAX_VALUE;
+        long idleLimit =
+                untilIdleMs() > 0 ? Long.MAX_VALUE : IDLE_READ_AHEAD / context.partitionCount;
+        if (records.size() <= Math.min(kept, idleLimit)) {
+            return;
+        }
+        var readAhead = records.readAhead();
+        if (readAhead.size() > idleLimit) {
+            kept = 0;
+        }
+        if (readAhead.size() > kept) {
+            var dropped = readAhead.subList((int) kept, readAhead.size());
+            nextOffset = dropped.getFirst().offset;
+            records.drop(dropped);
+            scans.abandon();
+            context.host.keepOrder();
+            // Until the next offset is lower, records that the pages lack count as finished.
+            writeHeader();
+            context.host.keepOrder();
+            pages.write(records);
+            context.host.keepOrder();
+            maybeStartOrdering();
+            writeHeader();
+        }
     }
 
     /// Stores the abandoned deliveries before the pages drop the locks that are their only
@@ -321,6 +431,9 @@ final class SharePartition {
         if (scans.isReady()) {
             maybeScan(Math.max(readAhead, wantedRecords));
         }
+        if (untilIdleMs() > 0 && records.size() > IDLE_READ_AHEAD / context.partitionCount) {
+            revisitIn(untilIdleMs());
+        }
         if (records.archiving.isEmpty()) {
             copies.clear();
         } else if (copies.isReady() && validation.isReadable()) {
@@ -346,7 +459,7 @@ final class SharePartition {
     }
 
     private boolean needsValidation() {
-        return validation.isDue(isWanted() || !records.archiving.isEmpty());
+        return validation.isDue(isWanted() || !records.archiving.isEmpty() || lacksKeys());
     }
 
     private void maybeScan(int target) {
@@ -359,18 +472,16 @@ final class SharePartition {
             findStart();
             return;
         }
-        int available = records.availableCount();
+        if (lacksKeys() && validation.isReadable()) {
+            scanKeys();
+            return;
+        }
         if (isWanted()
                 && wantedRecords > 0
-                && available < Math.max(target / 2, wantedRecords)
-                && admissionLimit() == Limit.NONE) {
-            // When memory is short, one scan for each finished record would waste the leader's
-            // time.
-            if (deliveries.hasMemoryFor(Math.max(1, available))) {
-                scan(Optional.empty(), target);
-                return;
-            }
-            revisitIn(MEMORY_RETRY_MS);
+                && records.availableCount() < Math.max(target / 2, wantedRecords)
+                && admissionLimit() == Limit.NONE
+                && tryReadAhead(target)) {
+            return;
         }
         long untilCheckMs = lastScanMs + RETENTION_CHECK_INTERVAL_MS - context.nowMs();
         if (needsValidation() || untilCheckMs <= 0) {
@@ -378,6 +489,43 @@ final class SharePartition {
         } else {
             revisitIn(untilCheckMs);
         }
+    }
+
+    /// Starts a scan, unless it could admit too few records to be worth the leader's time. At a
+    /// limit, each finished record would otherwise cause one.
+    private boolean tryReadAhead(int target) {
+        int capacity = limits.capacity();
+        int pendingCapacity = pendingCapacity();
+        if (capacity < target / 2 || pendingCapacity == 0) {
+            context.host.requestRecordMemory();
+        }
+        boolean hasWaited = context.nowMs() >= lastScanMs + MEMORY_RETRY_MS;
+        if (capacity > records.availableCount() / 2
+                && pendingCapacity > (hasWaited ? 0 : records.pendingCount() / 16)) {
+            scan(Optional.empty(), Math.min(target, capacity));
+            return true;
+        }
+        revisitIn(MEMORY_RETRY_MS);
+        return false;
+    }
+
+    /// Scans the unfinished records again for their keys. The filter and the isolation level may
+    /// have changed since they were admitted, so neither applies.
+    private void scanKeys() {
+        var unhashed = records.byOffset.tailMap(hashedEndOffset, true);
+        long span = unhashed.lastKey() - unhashed.firstKey() + 1;
+        startScan(
+                new ScanQuery(
+                        id,
+                        Optional.empty(),
+                        unhashed.firstKey(),
+                        validation.validatedEpoch(),
+                        validation.log(),
+                        Math.clamp(span, 1, ShareLimits.MAX_RECORDS),
+                        0,
+                        IsolationLevel.READ_UNCOMMITTED,
+                        true,
+                        ""));
     }
 
     private void findStart() {
@@ -399,7 +547,7 @@ final class SharePartition {
 
     private void scan(Optional<OffsetQuery> start, int maxRecords) {
         int maxWaitMs = maxRecords == 0 ? 0 : ShareLimits.MAX_WAIT_MS;
-        var query =
+        startScan(
                 new ScanQuery(
                         id,
                         start,
@@ -410,11 +558,14 @@ final class SharePartition {
                         maxWaitMs,
                         context.config.isolation(topic.get().hasKafkaDefaults()),
                         records.isOrdered(),
-                        context.config.filter());
+                        context.config.filter()));
+    }
+
+    private void startScan(ScanQuery query) {
         var host = context.host;
         scans.start(
                 new ShareTask.Scan(context.group, host.nextTaskId(), host.owner(), query),
-                maxWaitMs + SCAN_TIMEOUT_MARGIN_MS);
+                query.maxWaitMs() + SCAN_TIMEOUT_MARGIN_MS);
     }
 
     /// Returns the setting that pauses admission, if any.
@@ -422,9 +573,7 @@ final class SharePartition {
         if (records.isAtPendingLimit()) {
             return Limit.PENDING_RECORDS;
         }
-        return context.config.isOrdered && !records.isOrdered() && !records.isEmpty()
-                ? Limit.ORDERING_CHANGE
-                : Limit.NONE;
+        return lacksKeys() && !records.isEmpty() ? Limit.ORDERING_CHANGE : Limit.NONE;
     }
 
     private Limit limit() {
@@ -435,7 +584,8 @@ final class SharePartition {
             return Limit.LOCKS;
         }
         var limit = admissionLimit();
-        return limit == Limit.NONE && records.availableCount() == 0 && !deliveries.hasMemoryFor(1)
+        boolean lacksMemory = limits.capacity() == 0 || limits.pendingCapacity() == 0;
+        return limit == Limit.NONE && records.availableCount() == 0 && lacksMemory
                 ? Limit.MEMORY
                 : limit;
     }

@@ -13,7 +13,8 @@ public final class ShareSizes {
     static final int RESEND_OFFSET_BYTES = 128;
     static final int RECORD_BYTES = 160;
 
-    /// The additional heap for each record of a partition that is ordered by key.
+    /// The additional heap for each record of a partition that is ordered by key. A blocked record
+    /// does not need it, because it is in no index of its state.
     static final int KEY_BYTES = 40;
 
     static final int LOCK_BYTES = 240;

@@ -76,6 +76,10 @@ final class ShareWaiters {
         }
     }
 
+    boolean isEmpty() {
+        return waiters.isEmpty();
+    }
+
     void endAll() {
         List.copyOf(waiters.keySet()).forEach(session -> end(session, false));
     }

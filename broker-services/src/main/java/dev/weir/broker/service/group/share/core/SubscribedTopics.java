@@ -18,6 +18,7 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Consumer;
 
 /// The topics that a share group has subscribed to or has offsets for, and their partitions.
 ///
@@ -46,7 +47,6 @@ final class SubscribedTopics {
     private final ShareContext context;
     private final SortedMap<String, Subscription> byName = new TreeMap<>();
     private final SortedMap<UUID, Subscription> byId = new TreeMap<>();
-    private int partitionCount;
 
     SubscribedTopics(ShareContext context) {
         this.context = context;
@@ -54,7 +54,7 @@ final class SubscribedTopics {
 
     /// Returns how many available records each partition aims for: about 8,192 in the group.
     int readAhead() {
-        return Math.clamp(8_192 / Math.max(1, partitionCount), 16, 2_048);
+        return Math.clamp(8_192 / Math.max(1, context.partitionCount), 16, 2_048);
     }
 
     @Nullable SharePartition find(TopicIdPartition id) {
@@ -87,7 +87,7 @@ final class SubscribedTopics {
         partition.updateLeader(context.host.image().topics().partition(id).orElseThrow());
         partition.markDirty();
         if (topic.partitions.put(id.partition(), partition) == null) {
-            partitionCount++;
+            context.partitionCount++;
             context.host.chargeState(ShareSizes.PARTITION_BYTES);
         }
         return partition;
@@ -214,7 +214,7 @@ final class SubscribedTopics {
         for (var partition : topic.partitions.values()) {
             context.writeTombstone(new ShareRecord.Key.OfHeader(partition.id));
             partition.discard();
-            partitionCount--;
+            context.partitionCount--;
             context.host.chargeState(-ShareSizes.PARTITION_BYTES);
         }
         topic.partitions.clear();
@@ -255,8 +255,12 @@ final class SubscribedTopics {
     }
 
     void onConfigChanged(ShareGroupConfig previous) {
+        forEachPartition(partition -> partition.onConfigChanged(previous));
+    }
+
+    void forEachPartition(Consumer<SharePartition> action) {
         for (var topic : byName.values()) {
-            topic.partitions.values().forEach(partition -> partition.onConfigChanged(previous));
+            topic.partitions.values().forEach(action);
         }
     }
 

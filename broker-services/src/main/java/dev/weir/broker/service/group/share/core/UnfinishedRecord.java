@@ -20,8 +20,8 @@ final class UnfinishedRecord {
 
     final long offset;
 
-    /// 0 if the record needs no order.
-    final long keyHash;
+    /// 0 if the record needs no order. It changes only while the partition is not ordered.
+    long keyHash;
 
     final int sizeBytes;
     final boolean endsBatch;

@@ -52,6 +52,9 @@ final class UnfinishedRecords {
     private int acquiredCount;
     private long lockAndReasonBytes;
 
+    /// No record at or above this offset has been finished.
+    private long finishedEndOffset;
+
     /// @param onChanged receives the offset of each record whose stored state changes
     UnfinishedRecords(ShareContext context, boolean isOrdered, LongConsumer onChanged) {
         this.context = context;
@@ -76,8 +79,13 @@ final class UnfinishedRecords {
         return Math.max(0, context.config.maxLocks - acquiredCount);
     }
 
+    /// Returns the number of records that wait for their key, a retry or the dead-letter topic.
+    int pendingCount() {
+        return blockedCount + delayed.size() + archiving.size();
+    }
+
     boolean isAtPendingLimit() {
-        return blockedCount + delayed.size() + archiving.size() >= context.config.maxPendingRecords;
+        return pendingCount() >= context.config.maxPendingRecords;
     }
 
     Counts counts() {
@@ -85,11 +93,61 @@ final class UnfinishedRecords {
                 availableCount(), blockedCount, acquiredCount, delayed.size(), archiving.size());
     }
 
-    /// Returns the heap usage beyond the partition's own, if `added` more records were admitted.
-    long heapBytesWith(int added) {
-        long recordBytes = ShareSizes.RECORD_BYTES + (isOrdered ? ShareSizes.KEY_BYTES : 0L);
-        return Math.max(0, size() + added - ShareSizes.RESERVED_RECORDS) * recordBytes
-                + lockAndReasonBytes;
+    /// Returns the heap usage of a record that is not blocked.
+    long recordBytes() {
+        return ShareSizes.RECORD_BYTES + (isOrdered ? ShareSizes.KEY_BYTES : 0L);
+    }
+
+    /// Returns the heap usage beyond the partition's own.
+    long heapBytes() {
+        long activeCount = size() - pendingCount() - ShareSizes.RESERVED_RECORDS;
+        return Math.max(0, pendingBytes() + activeCount * recordBytes()) + lockAndReasonBytes;
+    }
+
+    /// Returns the heap usage of the pending records.
+    long pendingBytes() {
+        return (long) blockedCount * ShareSizes.RECORD_BYTES
+                + (pendingCount() - blockedCount) * recordBytes();
+    }
+
+    /// Notes that the records were restored from pages. Those do not show whether a missing offset
+    /// was finished, so only the records after the last gap count as read ahead.
+    void onRestored(long nextOffset) {
+        finishedEndOffset = nextOffset;
+        for (long offset : byOffset.descendingKeySet()) {
+            if (offset != finishedEndOffset - 1) {
+                break;
+            }
+            finishedEndOffset = offset;
+        }
+    }
+
+    /// Notes that the offsets from `offset` on will be scanned again, because they were truncated.
+    void onTruncated(long offset) {
+        finishedEndOffset = Math.min(finishedEndOffset, offset);
+    }
+
+    /// Returns the records that were only read ahead, in ascending order. They have no state that a
+    /// scan from the first one would not restore, and that scan would repeat no finished record.
+    List<UnfinishedRecord> readAhead() {
+        var found = new ArrayList<UnfinishedRecord>();
+        for (var record : byOffset.tailMap(finishedEndOffset, true).descendingMap().values()) {
+            if (!(record.status instanceof Status.Waiting)
+                    || record.deliveryCount > 0
+                    || record.returns > 0
+                    || record.refusals != 0) {
+                break;
+            }
+            found.add(record);
+        }
+        return found.reversed();
+    }
+
+    /// Removes a suffix of [#readAhead] without finishing it.
+    void drop(List<UnfinishedRecord> suffix) {
+        long unchangedOffset = finishedEndOffset;
+        suffix.reversed().forEach(this::finish);
+        finishedEndOffset = unchangedOffset;
     }
 
     /// Returns a copy of the list of records from `firstOffset` to `lastOffset`, inclusive.
@@ -108,9 +166,20 @@ final class UnfinishedRecords {
         return isOrdered;
     }
 
-    /// Starts order per key if it is configured and no record without a key hash remains.
-    void maybeStartOrdering() {
-        isOrdered |= context.config.isOrdered && isEmpty();
+    /// Sets the key hashes of the records that a scan has found again. The partition must not be
+    /// ordered yet.
+    void setKeyHashes(ScanOutcome.Run run) {
+        for (var record : between(run.firstOffset(), run.firstOffset() + run.count() - 1)) {
+            record.keyHash = run.keyHashes().get((int) (record.offset - run.firstOffset()));
+            onChanged.accept(record.offset);
+        }
+    }
+
+    /// Starts order per key. All records must have their key hashes.
+    void startOrdering() {
+        isOrdered = true;
+        byOffset.values().stream().filter(record -> record.keyHash != 0).forEach(byKey::add);
+        onConfigChanged();
     }
 
     /// Applies the group's current ordering and delivery limit to the waiting records.
@@ -174,6 +243,7 @@ final class UnfinishedRecords {
         changeState(record, RecordState.FINISHED, record.status);
         byOffset.remove(record.offset);
         onChanged.accept(record.offset);
+        finishedEndOffset = Math.max(finishedEndOffset, record.offset + 1);
         var next = byKey.remove(record) ? byKey.higher(record) : null;
         if (next != null && next.state == RecordState.BLOCKED) {
             makeWaiting(next);
