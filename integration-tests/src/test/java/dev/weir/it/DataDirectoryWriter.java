@@ -146,6 +146,7 @@ final class DataDirectoryWriter {
             addUser(client, "bob", BOB_READS_PREFIX_EXCEPT_ORDERS);
             createTopic(client, "payments", Map.of());
             createTopic(client, "outbox", Map.of());
+            client.admin().createTopic(new NewTopic("placed", 0, 0, Map.of(), List.of(List.of(1))));
             commitInGrpcGroup(client);
             createTopic(client, "deleted", TIERED);
             client.admin().deleteTopic("deleted");

@@ -72,6 +72,7 @@ class ShareTruncationTest {
 
     @Test
     void abandonedPrefetchesDuringVerificationDoNotExhaustTheAttempts() {
+        group.configure("share.delivery.count.limit", 5);
         loseStateAfterElection(StateLoss.DELETED_GROUP);
 
         for (int i = 0; i <= MAX_COPIES; i++) {
@@ -86,6 +87,7 @@ class ShareTruncationTest {
     void recordThatUnverifiedMembersAlwaysAbandonIsGivenUp() {
         loseStateAfterElection(StateLoss.DELETED_GROUP);
         int deliveryLimit = 5;
+        group.configure("share.delivery.count.limit", deliveryLimit);
 
         for (int i = 0; i < deliveryLimit * (MAX_COPIES + 1); i++) {
             assertThat(acquireAndClose()).isOne();
