@@ -123,14 +123,14 @@ class ConsumeUntilEndTest {
     }
 
     @Test
-    void endsWhenTheUnreadRecordsWereDeleted() throws Exception {
+    void endsWhenTheUnreadRecordsWereDeletedAndAreSkipped() throws Exception {
         create("deleted", 1);
         var partition = new TopicPartition("deleted", 0);
         send("deleted", 0, "a");
         client.admin().alterGroupOffsets("deleted", Map.of(partition, 0L));
         client.admin().deleteRecords(Map.of(partition, StartPosition.LATEST));
 
-        assertThat(drain(open(start("deleted")))).isEmpty();
+        assertThat(drain(open(start("deleted").setSkipRemoved(true)))).isEmpty();
     }
 
     @Test
