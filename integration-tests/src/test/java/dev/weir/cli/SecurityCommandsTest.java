@@ -268,7 +268,7 @@ class SecurityCommandsTest {
                     run(target, "backup restore " + backup),
                     0,
                     "no passwords",
-                    "'CN=app,OU=prod' is a distinguished name");
+                    "an ACL may have no effect: the node has no tls.dir");
 
             assertThat(rows(run(target, "acl list"))).isEqualTo(rows(admin("acl list")));
             assertThat(rows(run(target, "quota list"))).isEqualTo(rows(admin("quota list")));
