@@ -234,7 +234,10 @@ class SecurityCommandsTest {
         admin("acl grant frank --operation describe --cluster").succeeded();
         admin("acl grant frank --operation read,describe-configs --topic payments").succeeded();
         admin("acl deny frank --write pay* --host ::1").succeeded();
-        admin("acl grant CN=app,OU=prod --role owner --topic app-*").succeeded();
+        assertFails(
+                admin("acl grant CN=app,OU=prod --role owner --topic app-*"),
+                0,
+                "'CN=app,OU=prod' is a distinguished name");
         admin("quota set --default-user --client-id reports --consumer-byte-rate 5MiB").succeeded();
         admin("quota set --ip ::2 --connection-creation-rate 5").succeeded();
         admin("user block mallory").succeeded();
