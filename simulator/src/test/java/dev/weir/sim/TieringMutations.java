@@ -20,21 +20,21 @@ final class TieringMutations {
                                     "core/UploadSchedule",
                                     "sinceMs + Math.min(settings.uploadIntervalMs(), MAX_WAIT_MS)",
                                     "Long.MAX_VALUE")
-                            .withLikelySeed(6),
+                            .withLikelySeed(7),
                     inLog(
                                     "the records of an open transaction are uploaded",
                                     "WRONG_OUTCOME",
                                     "PartitionLog",
                                     "long stable = producers.stableOffset(highWatermark);",
                                     "long stable = highWatermark;")
-                            .withLikelySeed(1),
+                            .withLikelySeed(2),
                     inRemote(
                                     "aborted transactions are not listed",
                                     "WRONG_OUTCOME",
                                     "log/RecordUploader",
                                     "builder.add(bytes, aborted);",
                                     "builder.add(bytes, List.of());")
-                            .withLikelySeed(1),
+                            .withLikelySeed(2),
                     inRemote(
                                     "a manifest follows a data object whose upload failed",
                                     "OBJECT_MISSING",
@@ -42,21 +42,21 @@ final class TieringMutations {
                                     "objects.put(object);",
                                     "try { objects.put(object); } catch (ObjectStoreException _)"
                                             + " {}")
-                            .withLikelySeed(3),
+                            .withLikelySeed(1),
                     inController(
                                     "a deposed leader commits",
                                     "STALE_COMMIT",
                                     "RemoteLogDecider",
                                     "state.leaderEpoch() != commit.leaderEpoch()",
                                     "false")
-                            .withLikelySeed(30),
+                            .withLikelySeed(9),
                     inController(
                                     "a commit replaces any version",
                                     "STALE_COMMIT BROKEN",
                                     "RemoteLogDecider",
                                     "current.version() != commit.expectedVersion()",
                                     "false")
-                            .withLikelySeed(1),
+                            .withLikelySeed(16),
                     inController(
                                     "a commit lowers the remote end",
                                     "STALE_COMMIT",
@@ -77,7 +77,7 @@ final class TieringMutations {
                                     "core/RemoteLogPlanner",
                                     "change = null;",
                                     "change = proposed == null ? change : null;")
-                            .withLikelySeed(92),
+                            .withLikelySeed(30),
                     inRemote(
                                     "a repeated upload reuses its key",
                                     "KEY_REWRITTEN",
@@ -114,7 +114,7 @@ final class TieringMutations {
                                     "core/RemoteLogFacts",
                                     "mayExpire ? wallMs : Long.MIN_VALUE",
                                     "wallMs")
-                            .withLikelySeed(5),
+                            .withLikelySeed(106),
                     inRemote(
                                     "an expired remote log is emptied only through the store",
                                     "STUCK",
@@ -130,14 +130,14 @@ final class TieringMutations {
                                     "core/GarbageRule",
                                     "name.id().version() <= committedVersion",
                                     "true")
-                            .withLikelySeed(98),
+                            .withLikelySeed(9),
                     inRemote(
                                     "an unreadable page does not stop a collection",
                                     "OBJECT_MISSING",
                                     "log/OrphanCollection",
                                     "mayDelete = arePagesIntact &&",
                                     "mayDelete =")
-                            .withLikelySeed(12),
+                            .withLikelySeed(69),
                     inRemote(
                                     "an unreadable manifest does not stop a collection",
                                     "OBJECT_MISSING",
@@ -145,28 +145,28 @@ final class TieringMutations {
                                     "if (verify(facts, objects, log, committed))",
                                     "if (verify(facts, objects, log, committed) ||"
                                             + " committed.isEmpty())")
-                            .withLikelySeed(7),
+                            .withLikelySeed(5),
                     inRemote(
                                     "a checkpoint is due at once",
                                     "EARLY_DELETION",
                                     "core/GracePeriod",
                                     "isValid(each) && ageMs(each) >= delayMs",
                                     "isValid(each)")
-                            .withLikelySeed(1),
+                            .withLikelySeed(6),
                     inRemote(
                                     "a due checkpoint also permits deleting later garbage",
                                     "EARLY_DELETION",
                                     "log/OrphanCollection",
                                     "dueRule.filter(each -> each.onListed(name)).isPresent()",
                                     "dueRule.isPresent()")
-                            .withLikelySeed(1),
+                            .withLikelySeed(12),
                     inRemote(
                                     "collections are not repeated",
                                     "ORPHAN",
                                     "core/CleanupSchedule",
                                     "collectionMs = nowMs + intervalMs;",
                                     "collectionMs = Long.MAX_VALUE;")
-                            .withLikelySeed(28),
+                            .withLikelySeed(69),
                     inRemote(
                                     "an idle partition keeps the leftovers of the next version",
                                     "ORPHAN",
@@ -180,7 +180,7 @@ final class TieringMutations {
                                     "RemoteLogRemoval",
                                     "return mayHaveObjects",
                                     "return false")
-                            .withLikelySeed(39),
+                            .withLikelySeed(7),
                     inRemote(
                                     "a collection ignores a tombstone's delay",
                                     "OBJECT_MISSING",
@@ -196,7 +196,7 @@ final class TieringMutations {
                                     "RemoteLogPolicy",
                                     "log.latestEpoch() < leaderEpoch",
                                     "false")
-                            .withLikelySeed(22),
+                            .withLikelySeed(28),
                     inRemote(
                                     "a leader does not look for newer manifests",
                                     "RECORD_LOST STUCK OBJECT_MISSING",
