@@ -5,6 +5,7 @@ import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.config.RemoteStorageConfig;
+import dev.weir.metadata.config.TopicDefaults;
 import dev.weir.metadata.config.TopicTieringConfig;
 import dev.weir.remote.core.LocalLogView;
 import dev.weir.remote.core.RemoteLogSettings;
@@ -27,6 +28,7 @@ public final class ReplicaFacts {
     /// records.
     private static Map<String, String> configsToRestore(ConfigResolver resolver, UUID topicId) {
         var configs = new HashMap<>(resolver.configs().of(new ConfigScope.Topic(topicId)));
+        configs.keySet().removeIf(TopicDefaults::isReserved);
         for (var key : List.of(ConfigKeys.RETENTION_MS, ConfigKeys.RETENTION_BYTES)) {
             configs.putIfAbsent(key.name(), resolver.inherited(key).value());
         }
