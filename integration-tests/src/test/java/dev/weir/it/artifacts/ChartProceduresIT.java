@@ -193,7 +193,9 @@ class ChartProceduresIT {
         pods.awaitProbe(id, "startup");
         awaitCluster("pod " + id + " is unready")
                 .until(() -> pods.probe(id, "readiness").contains("\n503\n"));
-        assertThat(pods.probe(id, "liveness")).startsWith("ok\n200");
+        // An empty node closes its listeners briefly when it learns the cluster's id.
+        awaitCluster("pod " + id + " is live")
+                .until(() -> pods.probe(id, "liveness").startsWith("ok\n200"));
     }
 
     private void writeAndVerify() {
