@@ -143,6 +143,9 @@ class DataDirectoryIT {
                 if (isTiered) {
                     assertTieredTopic(node);
                 }
+                if (archive.featureLevel() >= FeatureLevels.LEVEL_14) {
+                    assertThat(admin.describeTopic("placed").getTopic().getPartitions(0).getReplicasList()).containsExactly(1);
+                }
                 assertSecurityMetadata(admin);
                 assertLoginsAndAcls(node);
             }
