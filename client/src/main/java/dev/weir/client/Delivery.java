@@ -25,6 +25,12 @@ public interface Delivery {
     /// Returns the number of this attempt: 1, plus the failed deliveries of the record.
     int deliveryCount();
 
+    /// Returns whether the group's filter could not decide about the record, for example because a
+    /// field has another type than the filter expects. It is delivered because it might match.
+    default boolean isFilterUndecided() {
+        return false;
+    }
+
     /// Marks the record as processed.
     CompletableFuture<Void> accept();
 

@@ -170,6 +170,11 @@ final class QueueReceiveCommand extends AbstractQueueCommand {
             formatter.write(output, partition.partition(), record);
         }
         output.flush();
+        if (delivery.isFilterUndecided()) {
+            err().printf(
+                            "warning: the group's filter could not decide about offset %d of %s, so it was delivered%n",
+                            delivery.record().offset(), partition);
+        }
     }
 
     private void acknowledge(Delivery delivery) {

@@ -171,6 +171,19 @@ class WorkQueueTest {
     }
 
     @Test
+    void filterMarksRecordsOfTheWrongTypeAndSkipsThoseWithoutTheField() {
+        createQueue("marked", "{\"total\":200}", "{\"total\":\"200\"}", "{\"total\":300}", "{}", "{\"total\":400}");
+        configure("marked", Map.of("filter", "value.total > 100"));
+        var marks = new CopyOnWriteArrayList<String>();
+
+        try (var _ = client.worker(config("marked").withMaxUnacknowledged(5), each -> marks.add(each.record().offset() + " " + each.isFilterUndecided()))) {
+            await("the last record").until(() -> marks.contains("4 false"));
+        }
+
+        assertThat(marks).containsExactly("0 false", "1 true", "2 false", "4 false");
+    }
+
+    @Test
     void rejectsInvalidStart() {
         for (var start :
                 List.of(

@@ -197,6 +197,7 @@ final class GrpcReceiveStream implements StreamObserver<ReceiveRequest>, Receive
                             .setPartition(lock.partition().partition())
                             .setRecord(RecordProtos.wrap(delivery.record()))
                             .setDeliveryCount(lock.deliveryCount())
+                            .setFilterUndecided(delivery.isUndecided())
                             .setLock(isResumable ? ByteString.copyFrom(lock.encode()) : ByteString.EMPTY));
         }
         for (var outcome : update.outcomes()) {

@@ -117,10 +117,9 @@ final class DeliveryBuilder {
             var range = remaining.remove();
             if (range.lastOffset() >= endOffset) {
                 remaining.addFirst(
-                        new AcquiredRange(endOffset, range.lastOffset(), range.deliveryCount()));
+                        range.withBounds(endOffset, range.lastOffset()));
                 range =
-                        new AcquiredRange(
-                                range.firstOffset(), endOffset - 1, range.deliveryCount());
+                        range.withBounds(range.firstOffset(), endOffset - 1);
             }
             receiver.accept(range);
         }
@@ -129,10 +128,9 @@ final class DeliveryBuilder {
     private void deliver(AcquiredRange range) {
         boolean continuesLast =
                 !delivered.isEmpty()
-                        && delivered.getLast().lastOffset() + 1 == range.firstOffset()
-                        && delivered.getLast().deliveryCount() == range.deliveryCount();
+                        && delivered.getLast().isContinuedBy(range);
         long firstOffset = (continuesLast ? delivered.removeLast() : range).firstOffset();
-        delivered.add(new AcquiredRange(firstOffset, range.lastOffset(), range.deliveryCount()));
+        delivered.add(range.withBounds(firstOffset, range.lastOffset()));
     }
 
     private void omitAsGap(AcquiredRange range) {

@@ -142,7 +142,7 @@ final class ScanSummarizer {
                                     (long) ShareLimits.MAX_RECORDS - recordCount);
             recordCount += count;
             nextOffset = first + count;
-            addRun(batch, first, count, nextOffset == batch.nextOffset(), List.of());
+            addRun(batch, first, count, nextOffset == batch.nextOffset(), List.of(), false);
         } else {
             nextOffset = batch.nextOffset();
         }
@@ -151,15 +151,19 @@ final class ScanSummarizer {
     private void addRecords(RecordBatch batch) {
         long first = nextOffset;
         var hashes = new ArrayList<Long>();
+        boolean isRunUndecided = false;
         try (var reader = RecordReader.open(batch)) {
             while (reader.hasNext() && !isExhausted()) {
                 var record = reader.next();
                 if (record.offset() >= nextOffset && !decoder.isReady(record, scope)) {
                     return;
                 }
-                if (record.offset() >= nextOffset && isSelected(record)) {
-                    if (record.offset() != first + hashes.size()) {
-                        addRun(batch, first, hashes.size(), false, hashes);
+                var decision = record.offset() >= nextOffset ? decide(record) : GroupDecision.SKIP;
+                if (decision != GroupDecision.SKIP) {
+                    boolean isUndecided = decision != GroupDecision.DELIVER;
+                    if (record.offset() != first + hashes.size() || isUndecided != isRunUndecided) {
+                        addRun(batch, first, hashes.size(), false, hashes, isRunUndecided);
+                        isRunUndecided = isUndecided;
                         hashes.clear();
                         first = record.offset();
                     }
@@ -172,18 +176,18 @@ final class ScanSummarizer {
                 nextOffset = batch.nextOffset();
             }
         } finally {
-            addRun(batch, first, hashes.size(), nextOffset == batch.nextOffset(), hashes);
+            addRun(batch, first, hashes.size(), nextOffset == batch.nextOffset(), hashes, isRunUndecided);
         }
     }
 
-    private boolean isSelected(Record record) {
+    private GroupDecision decide(Record record) {
         var evaluation = filter.evaluateForGroup(record, decoder.decode(record, scope));
         steps += evaluation.steps() + decoder.takeSteps();
-        return evaluation.decision() != GroupDecision.SKIP;
+        return evaluation.decision();
     }
 
     private void addRun(
-            RecordBatch batch, long first, int count, boolean endsBatch, List<Long> hashes) {
+            RecordBatch batch, long first, int count, boolean endsBatch, List<Long> hashes, boolean isUndecided) {
         if (count > 0) {
             int recordBytes = Math.ceilDiv(batch.sizeBytes(), batch.recordCount());
             runs.add(
@@ -192,7 +196,7 @@ final class ScanSummarizer {
                             count,
                             recordBytes,
                             endsBatch,
-                            query.hashesKeys() ? List.copyOf(hashes) : List.of()));
+                            query.hashesKeys() ? List.copyOf(hashes) : List.of(), isUndecided));
         }
     }
 }

@@ -50,6 +50,7 @@ final class DefaultDelivery implements Delivery {
     private final HeldDeliveries held;
     private final ConsumerRecord record;
     private final int deliveryCount;
+    private final boolean isFilterUndecided;
     private final AtomicReference<@Nullable Decision> decision = new AtomicReference<>();
     private final CompletableFuture<Void> result = new CompletableFuture<>();
     private volatile boolean hasLostLock;
@@ -63,6 +64,7 @@ final class DefaultDelivery implements Delivery {
         this.lock = message.getLock();
         this.record = ConsumerRecord.of(partition, -1, decode(message.getRecord()));
         this.deliveryCount = message.getDeliveryCount();
+        this.isFilterUndecided = message.getFilterUndecided();
     }
 
     private static Record decode(StoredRecord stored) {
@@ -91,6 +93,11 @@ final class DefaultDelivery implements Delivery {
     @Override
     public int deliveryCount() {
         return deliveryCount;
+    }
+
+    @Override
+    public boolean isFilterUndecided() {
+        return isFilterUndecided;
     }
 
     @Override

@@ -116,7 +116,8 @@ final class ShareRecordCodec {
                             .setCount(run.count())
                             .setRecordSize(run.recordBytes())
                             .setEndsBatch(run.endsBatch())
-                            .addAllKeyHashes(run.keyHashes())
+                            .setUndecided(run.isUndecided())
+.addAllKeyHashes(run.keyHashes())
                             .setDeliveries(range.deliveryCount())
                             .setReturns(range.returns())
                             .setRefusals(range.refusals());
@@ -255,7 +256,7 @@ final class ShareRecordCodec {
                             range.getCount(),
                             range.getRecordSize(),
                             range.getEndsBatch(),
-                            range.getKeyHashesList());
+                            range.getKeyHashesList(), range.getUndecided());
             Status status =
                     switch (range.getStatusCase()) {
                         case STATUS_NOT_SET -> new Status.Waiting();

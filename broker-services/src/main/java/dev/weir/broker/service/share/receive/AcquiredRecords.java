@@ -58,7 +58,8 @@ final class AcquiredRecords {
             TopicIdPartition partition,
             ResponseRecord record,
             int deliveryCount,
-            long pollSequence) {}
+            long pollSequence,
+            boolean isUndecided) {}
 
     private final List<Entry> entries = new ArrayList<>();
     private final List<Acknowledgement> omitted = new ArrayList<>();
@@ -172,14 +173,15 @@ final class AcquiredRecords {
                 isFull = true;
                 return;
             }
-            int deliveryCount = removeBelow(record.offset() + 1).deliveryCount();
+            var range = removeBelow(record.offset() + 1);
             entries.add(
                     new Entry(
                             fetched.topic(),
                             fetched.partition(),
                             copy,
-                            deliveryCount,
-                            fetched.pollSequence()));
+                            range.deliveryCount(),
+                            fetched.pollSequence(),
+                            range.isUndecided()));
             responseBytes += bytes;
             objectBytes += (1L + record.headers().size()) * OBJECT_BYTES;
             isFull = responseBytes >= MAX_BYTES || steps >= MAX_STEPS;
@@ -217,8 +219,8 @@ final class AcquiredRecords {
                 return range;
             }
             remaining.addFirst(
-                    new AcquiredRange(endOffset, range.lastOffset(), range.deliveryCount()));
-            return new AcquiredRange(range.firstOffset(), endOffset - 1, range.deliveryCount());
+                    range.withBounds(endOffset, range.lastOffset()));
+            return range.withBounds(range.firstOffset(), endOffset - 1);
         }
 
         private void omitBelow(long endOffset, Acknowledgement.Type type) {

@@ -185,7 +185,8 @@ final class DeliveryWindow {
                                     entry.pollSequence(),
                                     entry.partition(),
                                     entry.record().offset(),
-                                    entry.deliveryCount())));
+                                    entry.deliveryCount()),
+                            entry.isUndecided()));
         }
         return deliveries;
     }

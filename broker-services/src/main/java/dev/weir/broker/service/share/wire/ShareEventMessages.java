@@ -127,7 +127,7 @@ public final class ShareEventMessages {
                         ShareRangeMessage.newBuilder()
                                 .setFirstOffset(range.firstOffset())
                                 .setLastOffset(range.lastOffset())
-                                .setDeliveryCount(range.deliveryCount()));
+                                .setDeliveryCount(range.deliveryCount()).setUndecided(range.isUndecided()));
             }
             message.addAcquired(acquisition);
         }
@@ -259,7 +259,7 @@ public final class ShareEventMessages {
                         new AcquiredRange(
                                 range.getFirstOffset(),
                                 range.getLastOffset(),
-                                range.getDeliveryCount()));
+                                range.getDeliveryCount(), range.getUndecided()));
             }
             acquired.add(
                     new ShareResult.Acquisition(

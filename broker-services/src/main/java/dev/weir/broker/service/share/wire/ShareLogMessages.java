@@ -84,7 +84,8 @@ public final class ShareLogMessages {
                             .setCount(run.count())
                             .setRecordBytes(run.recordBytes())
                             .setEndsBatch(run.endsBatch())
-                            .addAllKeyHashes(run.keyHashes()));
+                            .setUndecided(run.isUndecided())
+.addAllKeyHashes(run.keyHashes()));
         }
         return message.setNextOffset(summary.nextOffset())
                 .setLogStartOffset(summary.logStartOffset())
@@ -159,7 +160,7 @@ public final class ShareLogMessages {
                             run.getCount(),
                             run.getRecordBytes(),
                             run.getEndsBatch(),
-                            run.getKeyHashesList()));
+                            run.getKeyHashesList(), run.getUndecided()));
         }
         return new ScanOutcome.Summary(
                 runs,

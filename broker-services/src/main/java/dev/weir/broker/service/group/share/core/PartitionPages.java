@@ -93,6 +93,7 @@ final class PartitionPages {
                 && next.offset == previous.offset + 1
                 && next.sizeBytes == previous.sizeBytes
                 && next.deliveryCount == previous.deliveryCount
+                && next.isUndecided == previous.isUndecided
                 && next.returns == previous.returns
                 && next.refusals == previous.refusals
                 && (next.keyHash == 0) == (previous.keyHash == 0)
@@ -111,7 +112,8 @@ final class PartitionPages {
                         records.size(),
                         first.sizeBytes,
                         records.getLast().endsBatch,
-                        hashes);
+                        hashes,
+                        first.isUndecided);
         return new ShareRecord.Range(run, first.deliveryCount, first.returns, first.refusals, first.status);
     }
 }

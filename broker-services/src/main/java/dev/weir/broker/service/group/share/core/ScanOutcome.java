@@ -52,10 +52,18 @@ public sealed interface ScanOutcome {
     /// @param recordBytes the batch's stored size divided by its record count, rounded up
     /// @param endsBatch whether this is the last run of its batch
     /// @param keyHashes one per record, with 0 for a null key; empty unless the query asks for them
+    /// @param isUndecided whether the group's filter could not decide about the records
     record Run(
             long firstOffset,
             int count,
             int recordBytes,
             boolean endsBatch,
-            List<Long> keyHashes) {}
+            List<Long> keyHashes,
+            boolean isUndecided) {
+
+        /// Creates a run of records that match the group's filter, if it has one.
+        public Run(long firstOffset, int count, int recordBytes, boolean endsBatch, List<Long> keyHashes) {
+            this(firstOffset, count, recordBytes, endsBatch, keyHashes, false);
+        }
+    }
 }

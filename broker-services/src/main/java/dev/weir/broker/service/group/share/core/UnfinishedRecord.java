@@ -26,6 +26,9 @@ final class UnfinishedRecord {
     final int sizeBytes;
     final boolean endsBatch;
 
+    /// See [ScanOutcome.Run].
+    boolean isUndecided;
+
     int deliveryCount;
     RecordState state = RecordState.NOT_ADMITTED;
     Status status = WAITING;
@@ -63,10 +66,12 @@ final class UnfinishedRecord {
 
     /// Creates the record at an index of a run.
     static UnfinishedRecord of(ScanOutcome.Run run, int index) {
-        return new UnfinishedRecord(
+        var record = new UnfinishedRecord(
                 run.firstOffset() + index,
                 run.keyHashes().isEmpty() ? 0 : run.keyHashes().get(index),
                 run.recordBytes(),
                 run.endsBatch() && index == run.count() - 1);
+        record.isUndecided = run.isUndecided();
+        return record;
     }
 }
