@@ -51,7 +51,7 @@ class EnumContractTest {
                     "RemotePart.Kind",
                     "SegmentRecoveryPolicy.Rule",
                     "ShareGroupSnapshot.Limit",
-                    "ShareProblemTracker.Kind",
+                    "ShareProblem",
                     "StoreOperation",
                     "TemporalType",
                     "TransactionState.Phase");
