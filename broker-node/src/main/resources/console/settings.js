@@ -40,7 +40,7 @@ const SOURCES = {
   CONFIG_SOURCE_BROKER: "node",
   CONFIG_SOURCE_FILE: "file",
 };
-export const configSource = config => SOURCES[config.source] || "default";
+export const configSource = config => (SOURCES[config.source] || "default") + (config.note ? `, ${config.note}` : "");
 
 function defaultText({ name, defaultValue: value }) {
   const text = configText({ name, value });

@@ -131,6 +131,7 @@ public final class TopicCommand extends Subcommand.Group {
                             assignment.parse());
             try {
                 var created = client.admin().createTopic(newTopic, false);
+                ConfigFormatter.warnAboutDeviations(configs, err());
                 print(this, created.getTopic(), created.getMetadataOffset(), "created");
             } catch (ClientException.Rejected e) {
                 if (!ifNotExists || !e.reason().equals(ErrorReasons.TOPIC_EXISTS)) {
@@ -255,14 +256,11 @@ public final class TopicCommand extends Subcommand.Group {
 
         private static void configs(TopicDescription topic, PrintWriter out) {
             for (var config : topic.getConfigsList()) {
-                var effect =
-                        ConfigKeys.isIgnored(config.getName()) ? ", stored but has no effect" : "";
                 out.printf(
-                        "%s=%s (%s%s)%n",
+                        "%s=%s (%s)%n",
                         config.getName(),
                         ConfigUnit.describe(config.getName(), config.getValue()),
-                        ConfigFormatter.source(config),
-                        effect);
+                        ConfigFormatter.sourceAndNote(config));
             }
         }
     }
@@ -410,6 +408,7 @@ public final class TopicCommand extends Subcommand.Group {
         }
 
         private void report(AlterTopicResponse altered) {
+            ConfigFormatter.warnAboutDeviations(configs, err());
             altered.getWarningsList().forEach(warning -> err().println("warning: " + warning));
             if (isJsonOutput()) {
                 out().println(
