@@ -44,7 +44,8 @@ public record NodeDirectories(BrokerConfig config) {
         if (config.isClusterIdConfigured()) {
             return config.clusterId();
         }
-        var stored = DataDirectory.identityOf(config.dataDir()).map(LogDirectoryIdentity::clusterId);
+        var stored =
+                DataDirectory.identityOf(config.dataDir()).map(LogDirectoryIdentity::clusterId);
         if (config.initialNodes().isEmpty()) {
             return stored.orElseThrow(() -> new StorageException.NotFormatted(config.dataDir()));
         }

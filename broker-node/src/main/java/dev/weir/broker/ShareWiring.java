@@ -88,7 +88,9 @@ final class ShareWiring {
                         logs,
                         waits,
                         memory,
-                        () -> dependencies.node().readiness().stage() == NodeReadiness.Stage.STOPPING);
+                        () ->
+                                dependencies.node().readiness().stage()
+                                        == NodeReadiness.Stage.STOPPING);
         var admin =
                 new DefaultShareAdminService(
                         router,

@@ -9,8 +9,8 @@ import java.util.concurrent.CompletableFuture;
 /// A delivery is acknowledged once, by [#accept], [#release] or [#reject]. These methods do not
 /// block, and throw an [IllegalStateException] if it has already been acknowledged. Their result
 /// completes when the acknowledgement is durable, on a thread that must not be blocked. While the
-/// worker is disconnected, it waits until the worker reconnects or stops. Otherwise
-/// it fails with a [ClientException]:
+/// worker is disconnected, it waits until the worker reconnects or stops. Otherwise it fails with a
+/// [ClientException]:
 ///
 /// - [ClientException.OutcomeUnknown]: the acknowledgement may have been applied.
 /// - Any other one: it changed nothing. The reason `INVALID_RECORD_STATE` means that the worker no
@@ -34,8 +34,8 @@ public interface Delivery {
     /// Marks the record as processed.
     CompletableFuture<Void> accept();
 
-    /// Has the record delivered again after the group's retry delay. If the group has a
-    /// delivery limit and the record has reached it, it is treated as rejected instead.
+    /// Has the record delivered again after the group's retry delay. If the group has a delivery
+    /// limit and the record has reached it, it is treated as rejected instead.
     CompletableFuture<Void> release();
 
     /// Like [#release()], with a given delay.

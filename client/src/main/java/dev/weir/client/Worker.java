@@ -9,8 +9,9 @@ import java.util.concurrent.CompletableFuture;
 /// than partitions.
 ///
 /// The worker renews the locks of its records for as long as their handlers run. If its node fails,
-/// it reconnects, and keeps the locks that have not expired meanwhile. A record whose acceptance was not confirmed can be delivered again, so handlers
-/// should be idempotent. The worker's threads do not keep the JVM alive; wait for [#terminated].
+/// it reconnects, and keeps the locks that have not expired meanwhile. A record whose acceptance
+/// was not confirmed can be delivered again, so handlers should be idempotent. The worker's threads
+/// do not keep the JVM alive; wait for [#terminated].
 ///
 /// Thread-safe.
 public interface Worker extends AutoCloseable {
@@ -21,8 +22,8 @@ public interface Worker extends AutoCloseable {
 
     /// Stops receiving, and blocks until the records already received are processed and their
     /// acknowledgements have been answered. If the timeout expires or the thread is interrupted
-    /// first, the handlers are interrupted and their records are released. Records whose handlers have
-    /// not started are returned to the group without using a delivery attempt.
+    /// first, the handlers are interrupted and their records are released. Records whose handlers
+    /// have not started are returned to the group without using a delivery attempt.
     ///
     /// Idempotent. When a handler calls this method, it returns without waiting.
     void close(Duration timeout);

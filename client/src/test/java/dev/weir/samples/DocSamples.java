@@ -79,7 +79,9 @@ public final class DocSamples {
         var orders = new TypedTopic<>("orders", Serde.STRING, Serde.STRING);
         try (var producer = client.producer(ProducerConfig.DEFAULT)) {
             producer.send(orders.record("customer-7", "2 lock gates"))
-                    .whenComplete((receipt, error) -> System.out.println(error == null ? receipt : error));
+                    .whenComplete(
+                            (receipt, error) ->
+                                    System.out.println(error == null ? receipt : error));
         }
     }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.service.group.share.core.SessionEnd;
 import static dev.weir.broker.TestTransactionalProducer.CALLER;
 import static dev.weir.testkit.Await.await;
 
@@ -11,6 +10,7 @@ import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
 import dev.weir.broker.service.group.share.core.Acknowledgement;
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.service.group.share.core.ShareDemand;
 import dev.weir.broker.service.group.share.core.ShareEvent;
 import dev.weir.broker.service.group.share.core.ShareResult;

@@ -72,10 +72,16 @@ class SettingsInForceTest {
 
     @Test
     void settingsThatAreNotInForceAsTheyStandHaveANote() {
-        run("topic create in-force-notes --config segment.jitter.ms=5 --config flush.messages=9"
-                        + " --config max.message.bytes=100MiB --config min.insync.replicas=2"
-                        + " --config compression.type=zstd")
-                .succeeded();
+        var created =
+                run(
+                        "topic create in-force-notes --config segment.jitter.ms=5 --config"
+                            + " flush.messages=9 --config max.message.bytes=100MiB --config"
+                            + " min.insync.replicas=2 --config compression.type=zstd");
+
+        created.succeeded();
+        assertThat(created.err()).contains("warning: segment.jitter.ms=5: no effect");
+        assertThat(run("topic describe in-force-notes").succeeded())
+                .containsPattern("segment.jitter.ms=5.*no effect");
 
         try (var client = WeirClient.connect(node.address())) {
             var topic = new dev.weir.client.ConfigResource.Topic("in-force-notes");

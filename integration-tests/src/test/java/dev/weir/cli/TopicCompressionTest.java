@@ -2,8 +2,8 @@
 package dev.weir.cli;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 
@@ -171,7 +171,10 @@ class TopicCompressionTest {
             await().untilAsserted(
                             () ->
                                     assertThat(node.node().scrapeMetrics().lines())
-                                            .filteredOn(line -> line.startsWith("weir_produce_budget_used_bytes"))
+                                            .filteredOn(
+                                                    line ->
+                                                            line.startsWith(
+                                                                    "weir_produce_budget_used_bytes"))
                                             .isNotEmpty()
                                             .allMatch(line -> line.matches(".* 0(\\.0)?")));
         }
@@ -211,10 +214,14 @@ class TopicCompressionTest {
     private static List<String> consume(String topic, int count) {
         var config =
                 Map.<String, Object>of(
-                        "bootstrap.servers", cluster.bootstrap(),
-                        "isolation.level", "read_committed",
-                        "auto.offset.reset", "earliest",
-                        "fetch.max.wait.ms", 10);
+                        "bootstrap.servers",
+                        cluster.bootstrap(),
+                        "isolation.level",
+                        "read_committed",
+                        "auto.offset.reset",
+                        "earliest",
+                        "fetch.max.wait.ms",
+                        10);
         var values = new ArrayList<String>();
         try (var consumer =
                 new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {

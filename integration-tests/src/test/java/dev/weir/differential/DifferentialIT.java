@@ -5,9 +5,9 @@ import static dev.weir.differential.JsonTreeUtils.object;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.TestCertificates;
-
 import com.fasterxml.jackson.databind.node.ObjectNode;
+
+import dev.weir.broker.TestCertificates;
 
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.Tag;

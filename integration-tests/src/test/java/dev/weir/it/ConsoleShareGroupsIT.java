@@ -2,8 +2,10 @@
 package dev.weir.it;
 
 import static dev.weir.it.ClusterAwait.awaitCluster;
-import static java.nio.charset.StandardCharsets.UTF_8;
+
 import static org.assertj.core.api.Assertions.assertThat;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.client.Admin;
 import dev.weir.client.ConfigResource;

@@ -144,7 +144,12 @@ class DataDirectoryIT {
                     assertTieredTopic(node);
                 }
                 if (archive.featureLevel() >= FeatureLevels.LEVEL_14) {
-                    assertThat(admin.describeTopic("placed").getTopic().getPartitions(0).getReplicasList()).containsExactly(1);
+                    assertThat(
+                                    admin.describeTopic("placed")
+                                            .getTopic()
+                                            .getPartitions(0)
+                                            .getReplicasList())
+                            .containsExactly(1);
                 }
                 assertSecurityMetadata(admin);
                 assertLoginsAndAcls(node);

@@ -289,8 +289,8 @@ class ShareChaosIT {
                 .timeMs();
     }
 
-    /// Returns whether the failure of a node may have ended a delivery, which keeps its count. A gRPC
-    /// worker would resume it, unless it was killed before the next delivery too.
+    /// Returns whether the failure of a node may have ended a delivery, which keeps its count. A
+    /// gRPC worker would resume it, unless it was killed before the next delivery too.
     private boolean mayBeReturned(Event delivery, List<Event> all) {
         long lastMs = all.stream().mapToLong(Event::timeMs).max().orElseThrow();
         return delivery.isKafka()

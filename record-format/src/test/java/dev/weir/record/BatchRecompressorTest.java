@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.record;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -96,7 +97,8 @@ class BatchRecompressorTest {
         var builder = new RecordBatchBuilder(codec, 8 * LIMIT);
         for (int i = 0; i < records; i++) {
             var line = "GET /api/items/" + i * 7_919 % 1_000 + " 200 ExampleBrowser/120.0";
-            assertThat(builder.tryAppend(1_000 + i, null, line.getBytes(UTF_8), List.of())).isTrue();
+            assertThat(builder.tryAppend(1_000 + i, null, line.getBytes(UTF_8), List.of()))
+                    .isTrue();
         }
         return builder.producer(7, (short) 2, 40).transactional().build();
     }

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import java.util.Optional;
 import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.common.config.GroupConfigKeys;
+
+import java.util.Optional;
 
 /// Injects the faults of a [ShareSimulation] at random times, until the simulation heals.
 final class ShareFaultInjector {
@@ -105,7 +106,9 @@ final class ShareFaultInjector {
     private void endSession(boolean resumes, SessionEnd... causes) {
         simulation.replaceSession(
                 engine.nextInt(simulation.plan().sessions()),
-                engine.chance(800) ? Optional.of(causes[engine.nextInt(causes.length)]) : Optional.empty(),
+                engine.chance(800)
+                        ? Optional.of(causes[engine.nextInt(causes.length)])
+                        : Optional.empty(),
                 resumes);
     }
 

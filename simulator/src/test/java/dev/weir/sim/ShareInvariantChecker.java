@@ -1,12 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import java.util.function.Predicate;
-import java.util.stream.Stream;
-import java.util.UUID;
-import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.service.group.core.GroupEffect;
 import dev.weir.broker.service.group.share.core.Acknowledgement;
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.service.group.share.core.ShareEvent;
 import dev.weir.broker.service.group.share.core.ShareResult;
 import dev.weir.broker.service.group.share.core.ShareSessionId;
@@ -25,6 +22,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /// Checks the [ShareHistory] of a run against the guarantees of share groups. It uses only
 /// requests, responses and the topic's log, and does not know how the coordinator stores its state.
@@ -108,7 +108,9 @@ final class ShareInvariantChecker {
 
         /// Returns the sessions that may hold the lock.
         Stream<ShareSessionId> sessions() {
-            return holder == null ? Stream.empty() : Stream.concat(Stream.of(holder.session()), resumedBy.stream());
+            return holder == null
+                    ? Stream.empty()
+                    : Stream.concat(Stream.of(holder.session()), resumedBy.stream());
         }
     }
 
@@ -187,7 +189,8 @@ final class ShareInvariantChecker {
 
     /// Returns whether the coordinator has seen a session's node run, and then fail.
     private boolean hasCrashed(ShareSessionId session) {
-        return everUnfenced.contains(session.incarnation()) && !unfenced.contains(session.incarnation());
+        return everUnfenced.contains(session.incarnation())
+                && !unfenced.contains(session.incarnation());
     }
 
     private void onRequest(ShareHistory.Request request) {
@@ -248,11 +251,15 @@ final class ShareInvariantChecker {
         }
         for (int i = 0; i < poll.acknowledgements().size(); i++) {
             var acknowledgement = poll.acknowledgements().get(i);
-            var meant = locks.values().stream().filter(record -> isMeant(record, acknowledgement, poll.session())).toList();
+            var meant =
+                    locks.values().stream()
+                            .filter(record -> isMeant(record, acknowledgement, poll.session()))
+                            .toList();
             for (var record : meant) {
                 record.requests.add(request);
                 record.isOrphaned = false;
-                if (acknowledgement.acquiredBy().isPresent() && acknowledgement.type() == Acknowledgement.Type.RENEW) {
+                if (acknowledgement.acquiredBy().isPresent()
+                        && acknowledgement.type() == Acknowledgement.Type.RENEW) {
                     counters.resumedLocks += record.resumedBy.add(poll.session()) ? 1 : 0;
                     renewed.add(record);
                     checkNodesOf(record);
@@ -287,7 +294,8 @@ final class ShareInvariantChecker {
         }
         for (var record : locks.values()) {
             if (!renewed.contains(record)) {
-                poll.predecessor().ifPresent(ended -> onEnd(record, ended, SessionEnd.STOPPED, isApplied));
+                poll.predecessor()
+                        .ifPresent(ended -> onEnd(record, ended, SessionEnd.STOPPED, isApplied));
             }
             if (poll.abandoned().contains(record.item.partition)) {
                 onEnd(record, poll.session(), SessionEnd.STOPPED, isApplied);
@@ -309,7 +317,8 @@ final class ShareInvariantChecker {
     }
 
     /// Applies the end of a session to a record, if the session may hold it.
-    private void onEnd(Progress record, ShareSessionId session, SessionEnd cause, boolean isApplied) {
+    private void onEnd(
+            Progress record, ShareSessionId session, SessionEnd cause, boolean isApplied) {
         if (record.sessions().noneMatch(session::equals)) {
             return;
         }
@@ -368,7 +377,8 @@ final class ShareInvariantChecker {
         return readEpoch != null && record.item.isTruncatedIn(readEpoch);
     }
 
-    private static boolean isMeant(Progress record, Acknowledgement acknowledgement, ShareSessionId sender) {
+    private static boolean isMeant(
+            Progress record, Acknowledgement acknowledgement, ShareSessionId sender) {
         return record.holder != null
                 && record.holder.session().equals(acknowledgement.acquiredBy().orElse(sender))
                 && record.item.partition.equals(acknowledgement.partition())
@@ -504,8 +514,10 @@ final class ShareInvariantChecker {
         var ranges = result.acquired().stream().flatMap(each -> each.ranges().stream()).toList();
         if (ranges.stream().anyMatch(range -> plan.isFailingAfter(range.deliveryCount() - 1))) {
             counters.failingDeliveries++;
-            if (ranges.size() > 1 || ranges.getFirst().firstOffset() < ranges.getFirst().lastOffset()) {
-                throw new InvariantViolation("ALONE", "a failing record was not alone in " + result);
+            if (ranges.size() > 1
+                    || ranges.getFirst().firstOffset() < ranges.getFirst().lastOffset()) {
+                throw new InvariantViolation(
+                        "ALONE", "a failing record was not alone in " + result);
             }
         }
     }
@@ -524,7 +536,11 @@ final class ShareInvariantChecker {
                 "was acquired during its retry delay");
         if (record.isReturned || record.isOrphaned) {
             counters.returns++;
-            require(count <= maxCount(record) + 1, "ATTEMPT", record, "used an attempt although its worker did not fail");
+            require(
+                    count <= maxCount(record) + 1,
+                    "ATTEMPT",
+                    record,
+                    "used an attempt although its worker did not fail");
         }
         require(
                 (count > record.minCount || mayBeExtraAttempt(record, count))

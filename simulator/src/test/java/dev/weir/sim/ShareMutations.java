@@ -127,7 +127,8 @@ final class ShareMutations {
                             "uses an attempt when a lock expires after its node has failed",
                             "ATTEMPT DEAD LOST",
                             "RecordLock",
-                            "holder.isInterrupted() || !context.isUnfenced(holder.id.incarnation())",
+                            "holder.isInterrupted() ||"
+                                    + " !context.isUnfenced(holder.id.incarnation())",
                             "false"),
                     inShare(
                             "uses no attempt when a worker crashes",

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.service.coordinator.runtime.CoordinatorListener;
 import dev.weir.broker.service.group.core.GroupCoordinatorSettings;
 import dev.weir.broker.service.group.core.GroupEffect;
@@ -9,6 +8,7 @@ import dev.weir.broker.service.group.core.GroupEvent;
 import dev.weir.broker.service.group.core.GroupMemoryBudget;
 import dev.weir.broker.service.group.core.GroupStateRecord;
 import dev.weir.broker.service.group.share.core.RecordMemoryBudget;
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.service.group.share.core.ShareEvent;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;
 import dev.weir.broker.service.group.share.core.ShareResult;

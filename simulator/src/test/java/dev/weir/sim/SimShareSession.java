@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import java.util.stream.Stream;
-import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.service.group.share.core.Acknowledgement;
 import dev.weir.broker.service.group.share.core.AcquiredRange;
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.service.group.share.core.ShareDemand;
 import dev.weir.broker.service.group.share.core.ShareEvent;
 import dev.weir.broker.service.group.share.core.ShareLimits;
@@ -22,6 +21,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /// Models a worker of a share group together with its session on the node that it is connected to.
 /// The session has one poll in flight, and retries it with a new sequence number. While faults are
@@ -90,19 +90,40 @@ final class SimShareSession {
     /// Takes over the worker's decisions from its previous session. Must precede [#start].
     void resume(SimShareSession previous) {
         predecessor = Optional.of(previous.predecessor.orElse(previous.id));
-        for (var each : Stream.concat(previous.unanswered.stream(), previous.decisions.stream()).toList()) {
+        for (var each :
+                Stream.concat(previous.unanswered.stream(), previous.decisions.stream()).toList()) {
             var old = each.acknowledgement();
             if (isFromWorker(old.type())) {
-                var resumed = resumed(old, old.firstOffset(), old.lastOffset(), old.type(), old.acquiredBy().orElse(previous.id));
+                var resumed =
+                        resumed(
+                                old,
+                                old.firstOffset(),
+                                old.lastOffset(),
+                                old.type(),
+                                old.acquiredBy().orElse(previous.id));
                 simulation.history().addReadEpoch(resumed, each.leaderEpoch());
-                decisions.add(new Decision(each.dueMs(), each.sequence(), each.leaderEpoch(), resumed));
+                decisions.add(
+                        new Decision(each.dueMs(), each.sequence(), each.leaderEpoch(), resumed));
             }
         }
     }
 
     private static Acknowledgement resumed(
-            Acknowledgement old, long firstOffset, long lastOffset, Acknowledgement.Type type, ShareSessionId acquiredBy) {
-        return new Acknowledgement(old.partition(), firstOffset, lastOffset, type, old.deliveryCount(), old.delayMs(), old.reason(), old.pollSequence(), Optional.of(acquiredBy));
+            Acknowledgement old,
+            long firstOffset,
+            long lastOffset,
+            Acknowledgement.Type type,
+            ShareSessionId acquiredBy) {
+        return new Acknowledgement(
+                old.partition(),
+                firstOffset,
+                lastOffset,
+                type,
+                old.deliveryCount(),
+                old.delayMs(),
+                old.reason(),
+                old.pollSequence(),
+                Optional.of(acquiredBy));
     }
 
     /// Returns one renewal for each resumed record, because any of their locks may have ended.
@@ -111,7 +132,13 @@ final class SimShareSession {
         for (var decision : decisions) {
             var old = decision.acknowledgement();
             for (long offset = old.firstOffset(); offset <= old.lastOffset(); offset++) {
-                renewals.add(resumed(old, offset, offset, Acknowledgement.Type.RENEW, old.acquiredBy().orElseThrow()));
+                renewals.add(
+                        resumed(
+                                old,
+                                offset,
+                                offset,
+                                Acknowledgement.Type.RENEW,
+                                old.acquiredBy().orElseThrow()));
             }
         }
         return renewals;
@@ -354,7 +381,9 @@ final class SimShareSession {
         int workMs = simulation.isFaulty() ? engine.pick(0, 0, 20, 150) : 0;
         int lockMs = simulation.plan().lockMs();
         // Failures at random would rarely hit one record five times.
-        if (simulation.isFaulty() && simulation.plan().isFailingAfter(5) && range.firstOffset() % 5 == 0) {
+        if (simulation.isFaulty()
+                && simulation.plan().isFailingAfter(5)
+                && range.firstOffset() % 5 == 0) {
             decide(workMs, partition, range, Acknowledgement.Type.RELEASE);
             return;
         }

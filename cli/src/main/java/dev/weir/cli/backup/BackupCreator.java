@@ -194,7 +194,8 @@ public final class BackupCreator {
         position = source.requireDescent(position);
 
         var selection = selectOffsets(previous, options, groups.result(listedBefore, listed));
-        // The rest of a transaction may also be in a topic that this run has not brought up to date.
+        // The rest of a transaction may also be in a topic that this run has not brought up to
+        // date.
         boolean mayBeElsewhere =
                 (splits.hasCopiedTransactions() || previous.maySplitTransactions())
                         && (hasGaps(selection.topics())

@@ -83,9 +83,9 @@ final class BackupRestoreCommand extends ClientCommand {
     @Option(
             names = "--keep-expired",
             description =
-                    "Turn off the retention of each topic in which it would delete restored records."
-                            + " Without this option or --allow-expiry, such a restore does not"
-                            + " start.")
+                    "Turn off the retention of each topic in which it would delete restored"
+                        + " records. Without this option or --allow-expiry, such a restore does not"
+                        + " start.")
     private boolean keepsExpired;
 
     @Option(

@@ -35,9 +35,9 @@ import java.util.stream.Collectors;
 
 /// One run of `weir backup restore`, which writes a backup into a cluster.
 ///
-/// It adds the ACLs that deny, and creates the topics with a temporary configuration for the duration
-/// of the copy. It then writes the records, commits the consumer groups' offsets, gives the topics
-/// their final configuration, and adds the remaining ACLs and the quotas.
+/// It adds the ACLs that deny, and creates the topics with a temporary configuration for the
+/// duration of the copy. It then writes the records, commits the consumer groups' offsets, gives
+/// the topics their final configuration, and adds the remaining ACLs and the quotas.
 ///
 /// A run can be killed at any time and repeated, because every step is idempotent and the progress
 /// is stored in the target cluster ([RestoreMarkers]). Not thread-safe.

@@ -87,9 +87,9 @@ final class BackupVerifyCommand implements Callable<Integer> {
             if (manifest.topics().stream().anyMatch(TopicBackup::isTiered)) {
                 progress.onWarning(
                         "the objects of tiered topics were checked for their presence and size, but"
-                                + " their records were not read; records that are deleted from these"
-                                + " topics stay only in the cluster's bucket, for"
-                                + " remote.log.delete.delay.ms");
+                            + " their records were not read; records that are deleted from these"
+                            + " topics stay only in the cluster's bucket, for"
+                            + " remote.log.delete.delay.ms");
             }
         }
         var out = spec.commandLine().getOut();

@@ -71,7 +71,8 @@ final class PartitionBackupTask {
 
     private @Nullable BackupSegmentWriter writer;
 
-    /// The last segment, if all its records are deleted and the next ones are appended to it anyway.
+    /// The last segment, if all its records are deleted and the next ones are appended to it
+    /// anyway.
     private @Nullable BackupSegment purgedSegment;
 
     /// The last appended batch, which may not be flushed yet.

@@ -34,13 +34,12 @@ import java.util.Set;
                     + " loss is possible if a leader was elected without proof that it had all"
                     + " committed records, or if the metadata quorum was recovered. The cluster's"
                     + " health is degraded until each is acknowledged.",
-            "Also lists the records that retention or a deletion removed before a consumer group had"
-                    + " committed them. Health reports those until they are acknowledged, or the"
-                    + " group is reset or deleted.",
+            "Also lists the records that retention or a deletion removed before a consumer group"
+                + " had committed them. Health reports those until they are acknowledged, or the"
+                + " group is reset or deleted.",
             "After an election or a recovery, first restart the Kafka share consumers that ran"
-                    + " before the loss. Until it is"
-                + " acknowledged, share groups repeat records so that these consumers cannot accept"
-                + " a new record in place of a lost one.",
+                + " before the loss. Until it is acknowledged, share groups repeat records so that"
+                + " these consumers cannot accept a new record in place of a lost one.",
             "The command changes no records, and acknowledges only the losses that it lists. A"
                     + " later loss is reported again."
         },
@@ -97,7 +96,7 @@ final class AcknowledgeLossCommand extends ClientCommand {
             paramLabel = "EPOCH",
             description =
                     "Change nothing unless every selected loss has this epoch, so that --yes cannot"
-                            + " acknowledge a later one. Selects no records that groups have missed.")
+                        + " acknowledge a later one. Selects no records that groups have missed.")
     private @Nullable Long epoch;
 
     @Option(names = "--dry-run", description = "List the losses, and change nothing.")

@@ -140,7 +140,9 @@ public final class RecordLineFormatter {
                 LINE_PART
                         .matcher(UTF_8.decode(bytes.duplicate()))
                         .replaceAll(
-                                part -> Matcher.quoteReplacement(TextEscaper.controls(part.group())));
+                                part ->
+                                        Matcher.quoteReplacement(
+                                                TextEscaper.controls(part.group())));
         out.write(escaped.getBytes(UTF_8));
     }
 

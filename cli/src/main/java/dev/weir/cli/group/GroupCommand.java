@@ -303,7 +303,7 @@ public final class GroupCommand extends Subcommand.Group {
             if (owned > 0) {
                 err().printf(
                                 "warning: members own %d of these partitions, so the reset would be"
-                                    + " rejected: stop them first; to list them, run: %s%n",
+                                        + " rejected: stop them first; to list them, run: %s%n",
                                 owned, DisplayText.command("weir group describe", group));
             }
         }

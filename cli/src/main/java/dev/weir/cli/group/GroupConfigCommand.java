@@ -44,7 +44,8 @@ final class GroupConfigCommand extends ClientCommand {
 
     @Override
     protected String invalidConfigHint() {
-        return "docs/reference/configuration.md#group-configuration lists the keys and their ranges";
+        return "docs/reference/configuration.md#group-configuration lists the keys and their"
+                + " ranges";
     }
 
     @Override

@@ -22,8 +22,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 
-/// Copies the offsets of consumer groups and share groups from the source Kafka cluster to Weir.
-/// An instance is used for one run. Not thread-safe.
+/// Copies the offsets of consumer groups and share groups from the source Kafka cluster to Weir. An
+/// instance is used for one run. Not thread-safe.
 public final class GroupOffsetCopier {
 
     /// How long a run waits for the transactions that hold offsets of the groups.

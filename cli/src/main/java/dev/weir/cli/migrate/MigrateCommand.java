@@ -213,14 +213,20 @@ public final class MigrateCommand extends ClientCommand {
         return migration
                 .findSchemas(plan)
                 .map(
-                        "the source uses schemas (%s), and without them Weir's registry would give their ids to other schemas: copy them with --schema-registry URL, or add --skip-schemas if your applications keep their registry or need none"
-                                ::formatted);
+                        evidence ->
+                                "the source uses schemas ("
+                                        + evidence
+                                        + "), and without them Weir's registry would give their ids"
+                                        + " to other schemas: copy them with --schema-registry URL,"
+                                        + " or add --skip-schemas if your applications keep their"
+                                        + " registry or need none");
     }
 
     /// Describes what the source may hide from its user, unless an option has selected it by name.
     private List<String> hiddenParts(SourcePermissions permissions) {
         var problem =
-                "the source's user may not describe all %1$ss, so the source may hide some: grant Describe on all %1$ss, or name those to copy with --%1$s";
+                "the source's user may not describe all %1$ss, so the source may hide some: grant"
+                    + " Describe on all %1$ss, or name those to copy with --%1$s";
         var hidden = new ArrayList<String>();
         if (topics.isEmpty() && permissions.mayHideTopics()) {
             hidden.add(problem.formatted("topic"));

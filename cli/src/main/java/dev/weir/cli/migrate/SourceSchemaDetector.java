@@ -13,8 +13,8 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/// Finds out whether the source of a migration uses a schema registry. Weir's registry starts at
-/// id 1, so without the source's schemas, it would decode copied records with unrelated ones. Not
+/// Finds out whether the source of a migration uses a schema registry. Weir's registry starts at id
+/// 1, so without the source's schemas, it would decode copied records with unrelated ones. Not
 /// thread-safe.
 final class SourceSchemaDetector {
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.queue;
 
-import dev.weir.common.text.DisplayText;
 import dev.weir.api.v1.ShareGroupPartition;
+import dev.weir.common.text.DisplayText;
 import dev.weir.common.text.TextEscaper;
 
 import java.util.ArrayList;

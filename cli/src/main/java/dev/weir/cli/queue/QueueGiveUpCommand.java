@@ -36,8 +36,10 @@ final class QueueGiveUpCommand extends AbstractQueueCommand {
             out().println(JsonBuilder.object().put("givenUp", isGivenUp));
         } else {
             out().printf(
-                    "offset %d of %s %s%n",
-                    offset, id, isGivenUp ? "was given up" : "is already finished or given up");
+                            "offset %d of %s %s%n",
+                            offset,
+                            id,
+                            isGivenUp ? "was given up" : "is already finished or given up");
         }
     }
 }

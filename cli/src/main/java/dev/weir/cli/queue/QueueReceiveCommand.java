@@ -172,7 +172,8 @@ final class QueueReceiveCommand extends AbstractQueueCommand {
         output.flush();
         if (delivery.isFilterUndecided()) {
             err().printf(
-                            "warning: the group's filter could not decide about offset %d of %s, so it was delivered%n",
+                            "warning: the group's filter could not decide about offset %d of %s, so"
+                                    + " it was delivered%n",
                             delivery.record().offset(), partition);
         }
     }

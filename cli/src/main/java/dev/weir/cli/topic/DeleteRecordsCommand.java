@@ -39,8 +39,8 @@ import java.util.OptionalLong;
             "Deletes the oldest records of a topic. This cannot be undone.",
             "The records are unreadable when the command returns. A segment file is removed shortly"
                     + " after all of its records have been deleted.",
-            "Shows the new log start offset and the number of deleted records for each partition. On"
-                    + " a terminal, it shows them first, and asks."
+            "Shows the new log start offset and the number of deleted records for each partition."
+                    + " On a terminal, it shows them first, and asks."
         },
         footer = {
             "",

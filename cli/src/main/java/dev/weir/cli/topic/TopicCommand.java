@@ -23,7 +23,6 @@ import dev.weir.client.ErrorReasons;
 import dev.weir.client.NewTopic;
 import dev.weir.client.TopicChange;
 import dev.weir.client.WeirClient;
-import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigUnit;
 import dev.weir.common.text.TextEscaper;
 

@@ -256,7 +256,8 @@ class BackupPrunerTest {
         var segment = written.segments().getFirst();
         var log =
                 written.extendedBy(
-                        new BackupSegment(segment.file(), segment.sizeBytes(), 2, segment.checksum()),
+                        new BackupSegment(
+                                segment.file(), segment.sizeBytes(), 2, segment.checksum()),
                         written.lastBatch());
         run(retaining("2d", log));
         advance(Duration.ofDays(days));

@@ -33,7 +33,10 @@ class PartitionProgressTest {
         var progress = new PartitionProgress(state.build());
 
         assertThat(progress.waiting()).isEmpty();
-        assertThat(progress.warnings("g")).singleElement().asString().contains("backlog is unknown");
+        assertThat(progress.warnings("g"))
+                .singleElement()
+                .asString()
+                .contains("backlog is unknown");
     }
 
     @Test

@@ -2,6 +2,7 @@
 package dev.weir.broker.api;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.ExplainClusterRequest;

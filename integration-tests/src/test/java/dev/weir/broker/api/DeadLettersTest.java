@@ -418,9 +418,12 @@ class DeadLettersTest {
     private static KafkaProducer<byte[], byte[]> kafkaProducer(String compression) {
         return new KafkaProducer<>(
                 Map.of(
-                        "bootstrap.servers", cluster.bootstrap(),
-                        "compression.type", compression,
-                        "max.request.size", 2_000_000),
+                        "bootstrap.servers",
+                        cluster.bootstrap(),
+                        "compression.type",
+                        compression,
+                        "max.request.size",
+                        2_000_000),
                 new ByteArraySerializer(),
                 new ByteArraySerializer());
     }

@@ -292,7 +292,8 @@ public final class FilterGenerator {
                             field == Special.MISSING
                                     ? Result.INAPPLICABLE
                                     : expected.apply(field, run);
-                    run.hasWrongType |= result == Result.INAPPLICABLE && !(field instanceof Special);
+                    run.hasWrongType |=
+                            result == Result.INAPPLICABLE && !(field instanceof Special);
                     return result;
                 });
     }

@@ -4,6 +4,7 @@ package dev.weir.broker.api;
 import static dev.weir.broker.service.fetch.filter.GroupDecision.DELIVER;
 import static dev.weir.broker.service.fetch.filter.GroupDecision.UNDECODABLE;
 import static dev.weir.broker.service.fetch.filter.GroupDecision.WRONG_TYPE;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.ConsumeResponse;

@@ -61,8 +61,8 @@ class RemovedRecordsTest {
         }
     }
 
-    /// https://github.com/confluentinc/confluent-kafka-dotnet/issues/2009: a consumer that starts at
-    /// the latest offset jumps there after it was stopped for longer than the retention.
+    /// https://github.com/confluentinc/confluent-kafka-dotnet/issues/2009: a consumer that starts
+    /// at the latest offset jumps there after it was stopped for longer than the retention.
     @Test
     void onlyAnExplicitResetSkips() {
         var partition = loseOffsets10To59("removed-reset");
@@ -139,7 +139,8 @@ class RemovedRecordsTest {
         assertThat(new TestConsumeStream(cluster.channel(1), start.build()).next())
                 .isEqualTo(ErrorReason.OFFSET_OUT_OF_RANGE);
         assertThat(
-                        new TestConsumeStream(cluster.channel(1), start.setSkipRemoved(true).build())
+                        new TestConsumeStream(
+                                        cluster.channel(1), start.setSkipRemoved(true).build())
                                 .next())
                 .isEqualTo("completed");
     }

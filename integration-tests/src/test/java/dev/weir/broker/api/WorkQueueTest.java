@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.api;
 
-import com.google.protobuf.ByteString;
-import dev.weir.api.v1.ReceiveResume;
 import static dev.weir.broker.api.TestApiClient.batch;
 import static dev.weir.broker.api.TestApiClient.rejection;
 import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+
 import dev.weir.api.v1.DescribeShareGroupRequest;
 import dev.weir.api.v1.ReceiveRequest;
 import dev.weir.api.v1.ReceiveResponse;
+import dev.weir.api.v1.ReceiveResume;
 import dev.weir.api.v1.ReceiveStart;
 import dev.weir.api.v1.ShareDelivery;
 import dev.weir.api.v1.ShareGroupPartition;
@@ -123,7 +124,10 @@ class WorkQueueTest {
     void newStreamResumesTheListedDeliveriesAndTheOthersAreReturned() {
         createQueue("resumed", "held", "accepted", "lost in transit");
         var channel = node.connect();
-        var start = start("resumed").setMaxUnacknowledged(3).setResume(ReceiveResume.getDefaultInstance());
+        var start =
+                start("resumed")
+                        .setMaxUnacknowledged(3)
+                        .setResume(ReceiveResume.getDefaultInstance());
         var broken = receive(channel, start);
         var token = next(broken, ReceiveResponse::hasStarted).getStarted().getResumeToken();
         var deliveries = next(broken, each -> each.getDeliveriesCount() > 0).getDeliveriesList();
@@ -131,18 +135,24 @@ class WorkQueueTest {
         next(broken, each -> each.getConfirmedCount() > 0);
         channel.shutdownNow();
 
-        start.getResumeBuilder().setToken(token).addLocks(deliveries.get(1).getLock()).addLocks(deliveries.get(0).getLock());
+        start.getResumeBuilder()
+                .setToken(token)
+                .addLocks(deliveries.get(1).getLock())
+                .addLocks(deliveries.get(0).getLock());
         var stream = receive(node.channel(), start);
 
         var results = next(stream, each -> each.getRenewedCount() > 0 || each.hasStarted());
         assertThat(results.getRenewedList()).containsExactly(2L);
-        assertThat(results.getFailuresList()).singleElement().satisfies(each -> assertThat(each.getDeliveryId()).isOne());
+        assertThat(results.getFailuresList())
+                .singleElement()
+                .satisfies(each -> assertThat(each.getDeliveryId()).isOne());
         assertThat(nextDelivery(stream))
                 .returns(3L, ShareDelivery::getDeliveryId)
                 .returns(2L, each -> each.getRecord().getOffset())
                 .returns(1, ShareDelivery::getDeliveryCount);
         stream.send(ReceiveRequest.newBuilder().addAccept(2).build());
-        assertThat(next(stream, each -> each.getConfirmedCount() > 0).getConfirmedList()).containsExactly(2L);
+        assertThat(next(stream, each -> each.getConfirmedCount() > 0).getConfirmedList())
+                .containsExactly(2L);
         stream.complete();
     }
 
@@ -172,11 +182,22 @@ class WorkQueueTest {
 
     @Test
     void filterMarksRecordsOfTheWrongTypeAndSkipsThoseWithoutTheField() {
-        createQueue("marked", "{\"total\":200}", "{\"total\":\"200\"}", "{\"total\":300}", "{}", "{\"total\":400}");
+        createQueue(
+                "marked",
+                "{\"total\":200}",
+                "{\"total\":\"200\"}",
+                "{\"total\":300}",
+                "{}",
+                "{\"total\":400}");
         configure("marked", Map.of("filter", "value.total > 100"));
         var marks = new CopyOnWriteArrayList<String>();
 
-        try (var _ = client.worker(config("marked").withMaxUnacknowledged(5), each -> marks.add(each.record().offset() + " " + each.isFilterUndecided()))) {
+        try (var _ =
+                client.worker(
+                        config("marked").withMaxUnacknowledged(5),
+                        each ->
+                                marks.add(
+                                        each.record().offset() + " " + each.isFilterUndecided()))) {
             await("the last record").until(() -> marks.contains("4 false"));
         }
 
@@ -189,7 +210,10 @@ class WorkQueueTest {
                 List.of(
                         start("t").clearTopics(),
                         start("t").setMaxUnacknowledged(-1),
-                        start("t").setResume(ReceiveResume.newBuilder().addLocks(ByteString.copyFromUtf8("x"))),
+                        start("t")
+                                .setResume(
+                                        ReceiveResume.newBuilder()
+                                                .addLocks(ByteString.copyFromUtf8("x"))),
                         start("t").clearGroup())) {
             assertThat(rejection(receive(node.channel(), start).error()).reason())
                     .isEqualTo(ErrorReason.INVALID_REQUEST);

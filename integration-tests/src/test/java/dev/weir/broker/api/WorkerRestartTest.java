@@ -4,6 +4,7 @@ package dev.weir.broker.api;
 import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.api.v1.ShareGroupPartition;
@@ -72,7 +73,12 @@ class WorkerRestartTest {
         int jobs = 300;
         try (var cluster = TestCluster.ofThree(directory);
                 var client = WeirClient.connect(cluster.bootstrap())) {
-            createQueue(cluster, client, 3, jobs, Map.of("share.retry.backoff.ms", "10", "share.retry.backoff.max.ms", "1000"));
+            createQueue(
+                    cluster,
+                    client,
+                    3,
+                    jobs,
+                    Map.of("share.retry.backoff.ms", "10", "share.retry.backoff.max.ms", "1000"));
             var isBroken = new AtomicBoolean(true);
             var lastAttempts = new ConcurrentHashMap<String, Integer>();
             var wrongAttempts = new CopyOnWriteArrayList<String>();
@@ -86,14 +92,17 @@ class WorkerRestartTest {
                     };
             var config = CONFIG.withConcurrency(2).withMaxUnacknowledged(8);
             var workers = Stream.generate(() -> client.worker(config, handler)).limit(4).toList();
-            await("five failures of every job").until(() -> sum(client, ShareGroupPartition::getFailing) == jobs);
+            await("five failures of every job")
+                    .until(() -> sum(client, ShareGroupPartition::getFailing) == jobs);
 
             restartInTurn(cluster, client, workers.size());
             isBroken.set(false);
 
             await("all jobs").until(() -> sum(client, ShareGroupPartition::getStartOffset) == jobs);
             assertThat(sum(client, ShareGroupPartition::getTotalDiscarded)).isZero();
-            assertThat(wrongAttempts).as("deliveries whose count is not that of the handler's calls").isEmpty();
+            assertThat(wrongAttempts)
+                    .as("deliveries whose count is not that of the handler's calls")
+                    .isEmpty();
             workers.forEach(Worker::close);
         }
     }
@@ -117,10 +126,13 @@ class WorkerRestartTest {
 
             cluster.stop(1);
             stopped.countDown();
-            var closed = CompletableFuture.runAsync(() -> worker.close(Duration.ofMinutes(2)), Thread::startVirtualThread);
+            var closed =
+                    CompletableFuture.runAsync(
+                            () -> worker.close(Duration.ofMinutes(2)), Thread::startVirtualThread);
             cluster.start(1);
 
-            assertThat(acceptance.thenCompose(result -> result)).succeedsWithin(Duration.ofMinutes(1));
+            assertThat(acceptance.thenCompose(result -> result))
+                    .succeedsWithin(Duration.ofMinutes(1));
             assertThat(closed).succeedsWithin(Duration.ofMinutes(1));
         }
     }
@@ -133,14 +145,24 @@ class WorkerRestartTest {
                     .ignoreExceptions()
                     .until(
                             () ->
-                                    client.admin().shareGroups().describe(NAME).getMembersCount() >= workers
-                                            && client.admin().describeTopic(NAME).getTopic().getPartitionsList().stream()
+                                    client.admin().shareGroups().describe(NAME).getMembersCount()
+                                                    >= workers
+                                            && client
+                                                    .admin()
+                                                    .describeTopic(NAME)
+                                                    .getTopic()
+                                                    .getPartitionsList()
+                                                    .stream()
                                                     .allMatch(each -> each.getIsrCount() == 3));
         }
     }
 
     private static void createQueue(
-            TestCluster cluster, WeirClient client, int partitions, int jobs, Map<String, String> settings) {
+            TestCluster cluster,
+            WeirClient client,
+            int partitions,
+            int jobs,
+            Map<String, String> settings) {
         cluster.createTopic(NAME, partitions);
         if (!settings.isEmpty()) {
             client.admin().alterConfigs(new ConfigResource.Group(NAME), settings, List.of());
@@ -148,7 +170,10 @@ class WorkerRestartTest {
         cluster.awaitMetadataSync();
         try (var producer = client.producer(ProducerConfig.DEFAULT)) {
             for (int i = 0; i < jobs; i++) {
-                var _ = producer.send(ProducerRecord.of(NAME, ("key-" + i / 2).getBytes(UTF_8), new byte[1]));
+                var _ =
+                        producer.send(
+                                ProducerRecord.of(
+                                        NAME, ("key-" + i / 2).getBytes(UTF_8), new byte[1]));
             }
         }
     }
@@ -157,6 +182,9 @@ class WorkerRestartTest {
         return await("the description of the group")
                 .ignoreExceptions()
                 .until(() -> client.admin().shareGroups().describeWithoutBacklog(NAME), _ -> true)
-                .getPartitionsList().stream().mapToLong(field).sum();
+                .getPartitionsList()
+                .stream()
+                .mapToLong(field)
+                .sum();
     }
 }

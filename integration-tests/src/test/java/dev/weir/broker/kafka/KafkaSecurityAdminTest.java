@@ -38,8 +38,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/// Tests managing ACLs and SCRAM credentials with Kafka's admin client. The test node has `tls.dir`,
-/// but also accepts plaintext, so the client needs no permissions.
+/// Tests managing ACLs and SCRAM credentials with Kafka's admin client. The test node has
+/// `tls.dir`, but also accepts plaintext, so the client needs no permissions.
 class KafkaSecurityAdminTest {
     private static final ScramCredentialInfo SHA_256 =
             new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4_096);

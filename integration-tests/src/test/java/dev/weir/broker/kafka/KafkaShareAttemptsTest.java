@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
-import static dev.weir.testkit.Await.await;
 import static dev.weir.broker.kafka.KafkaShareFixture.next;
 import static dev.weir.broker.kafka.KafkaShareFixture.receive;
+import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -21,8 +21,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 
-/// Tests that Kafka's share consumer uses a delivery attempt only if it fails. With a delivery limit
-/// of 2, a record would otherwise be discarded.
+/// Tests that Kafka's share consumer uses a delivery attempt only if it fails. With a delivery
+/// limit of 2, a record would otherwise be discarded.
 @Tag("long")
 class KafkaShareAttemptsTest {
 
@@ -50,7 +50,9 @@ class KafkaShareAttemptsTest {
         for (int i = 0; i < 3; i++) {
             var consumer = queues.consumer(NAME);
             try {
-                assertThat(next(consumer)).extracting(each -> each.deliveryCount().orElseThrow()).containsOnly((short) 1);
+                assertThat(next(consumer))
+                        .extracting(each -> each.deliveryCount().orElseThrow())
+                        .containsOnly((short) 1);
                 cluster.stop(1);
             } finally {
                 consumer.close(Duration.ZERO);
@@ -72,7 +74,10 @@ class KafkaShareAttemptsTest {
             processed.addAll(receive(consumer, 16, AcknowledgeType.ACCEPT));
         }
 
-        assertThat(processed).hasSize(20).extracting(each -> each.deliveryCount().orElseThrow()).containsOnly((short) 1);
+        assertThat(processed)
+                .hasSize(20)
+                .extracting(each -> each.deliveryCount().orElseThrow())
+                .containsOnly((short) 1);
         await("the acknowledgements").until(() -> queues.offsets(NAME).startOffset() == 20);
     }
 }

@@ -92,7 +92,9 @@ class MissedRecordsTest {
             produce(cluster, purged, 100);
             for (long offset = 10; offset <= 100; offset += 10) {
                 commit(cluster, "streams", purged, offset);
-                admin.deleteRecords(Map.of(purged, RecordsToDelete.beforeOffset(offset))).all().get();
+                admin.deleteRecords(Map.of(purged, RecordsToDelete.beforeOffset(offset)))
+                        .all()
+                        .get();
             }
             cluster.createTopic("orders", 1);
             produce(cluster, ORDERS, 60);
@@ -163,10 +165,14 @@ class MissedRecordsTest {
     private static KafkaConsumer<String, String> consumer(TestCluster cluster, String group) {
         Map<String, Object> config =
                 Map.of(
-                        "bootstrap.servers", cluster.bootstrap(),
-                        "group.id", group,
-                        "enable.auto.commit", false,
-                        "auto.offset.reset", "earliest");
+                        "bootstrap.servers",
+                        cluster.bootstrap(),
+                        "group.id",
+                        group,
+                        "enable.auto.commit",
+                        false,
+                        "auto.offset.reset",
+                        "earliest");
         return new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
     }
 

@@ -396,7 +396,8 @@ class KafkaMigrationTest {
         }
     }
 
-    /// https://github.com/apache/kafka/pull/23091: MirrorMaker appends the new topic to the old one.
+    /// https://github.com/apache/kafka/pull/23091: MirrorMaker appends the new topic to the old
+    /// one.
     @Test
     void stopsAtSourceTopicThatWasCreatedAgain() {
         var partition = copiedPartition("again", "a=old", "b=old");

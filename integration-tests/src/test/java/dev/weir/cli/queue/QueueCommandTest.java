@@ -74,15 +74,19 @@ class QueueCommandTest {
         createTopic("failing");
         run("group config failing --config share.retry.backoff.ms=0").succeeded();
 
-        assertThat(receive("failing", "--max-records 5 --acknowledge release")).isEqualTo("a\n".repeat(5));
+        assertThat(receive("failing", "--max-records 5 --acknowledge release"))
+                .isEqualTo("a\n".repeat(5));
 
         var command = "queue give-up failing failing 0 ";
-        assertThat(run("queue describe failing").err()).contains("1 record(s) keep failing", "weir " + command + 0);
+        assertThat(run("queue describe failing").err())
+                .contains("1 record(s) keep failing", "weir " + command + 0);
         assertThat(json("failing")).contains("\"dead\":0");
         assertThat(run(command + 0).succeeded()).contains("offset 0 of failing-0 was given up");
         assertThat(run(command + 0).succeeded()).contains("already finished");
         assertThat(run(command + 99).err()).contains("the group has not reached it");
-        assertThat(run("queue describe failing").err()).doesNotContain("keep failing").contains("1 record(s) were given up");
+        assertThat(run("queue describe failing").err())
+                .doesNotContain("keep failing")
+                .contains("1 record(s) were given up");
     }
 
     @Test

@@ -119,7 +119,9 @@ class TopicChangeCommandsTest {
     @Test
     void ifNotExistsWarnsAboutATopicThatDiffers() {
         var create = "topic create change-drift --if-not-exists ";
-        run(create + "--partitions 3 --config retention.ms=7d --config cleanup.policy=compact,delete")
+        run(create
+                        + "--partitions 3 --config retention.ms=7d --config"
+                        + " cleanup.policy=compact,delete")
                 .succeeded();
 
         var same =
@@ -198,9 +200,12 @@ class TopicChangeCommandsTest {
             builder.environment()
                     .putAll(
                             Map.of(
-                                    "SHELL", "/bin/sh",
-                                    "JAVA", System.getProperty("java.home") + "/bin/java",
-                                    "CLASSPATH", System.getProperty("java.class.path")));
+                                    "SHELL",
+                                    "/bin/sh",
+                                    "JAVA",
+                                    System.getProperty("java.home") + "/bin/java",
+                                    "CLASSPATH",
+                                    System.getProperty("java.class.path")));
             process = builder.start();
         }
 

@@ -64,7 +64,8 @@ public final class ManualPlacements {
     }
 
     private static List<MetadataRecord> store(ClusterImage image, UUID topicId, BitSet partitions) {
-        if (image.featureLevel() < FeatureLevels.LEVEL_14 || partitions.equals(of(image, topicId))) {
+        if (image.featureLevel() < FeatureLevels.LEVEL_14
+                || partitions.equals(of(image, topicId))) {
             return List.of();
         }
         var scope = new ConfigScope.Topic(topicId);

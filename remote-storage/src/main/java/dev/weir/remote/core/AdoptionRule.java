@@ -199,10 +199,16 @@ public final class AdoptionRule {
         }
         long retained =
                 committed
-                        .map(manifest -> RemoteRetention.startOffset(facts, manifest, evidence::page))
+                        .map(
+                                manifest ->
+                                        RemoteRetention.startOffset(
+                                                facts, manifest, evidence::page))
                         .filter(start -> start < facts.remote().endOffset())
                         .orElseGet(
-                                () -> Math.max(facts.remote().endOffset(), facts.localRetainedOffset()));
+                                () ->
+                                        Math.max(
+                                                facts.remote().endOffset(),
+                                                facts.localRetainedOffset()));
         return newer.startOffset() > Math.max(retained, facts.hiddenEndOffset());
     }
 

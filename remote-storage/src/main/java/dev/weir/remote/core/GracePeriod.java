@@ -7,8 +7,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/// Decides when garbage may be deleted: after it has been garbage for
-/// `remote.log.delete.delay.ms` (ADR 0066). Immutable.
+/// Decides when garbage may be deleted: after it has been garbage for `remote.log.delete.delay.ms`
+/// (ADR 0066). Immutable.
 ///
 /// A collection that finds garbage writes a [CommitCheckpoint]. Once that is older than the delay,
 /// it is *due*, and the objects that were garbage in its version may be deleted. Losing a

@@ -24,8 +24,8 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /// One pass over a partition's objects, which deletes the garbage whose [GracePeriod] has ended,
-/// and repairs or reports missing objects. No other code deletes an object of a tiered topic.
-/// It deletes nothing if a page is unreadable, or after a failure, but still looks for missing
+/// and repairs or reports missing objects. No other code deletes an object of a tiered topic. It
+/// deletes nothing if a page is unreadable, or after a failure, but still looks for missing
 /// objects. Not thread-safe.
 ///
 /// A partition can have more objects than a node can keep track of. Their hashes are therefore

@@ -7,7 +7,6 @@ import dev.weir.common.RemoteLogState;
 import dev.weir.remote.core.AdoptionRule;
 import dev.weir.remote.core.AdoptionRule.Verdict;
 import dev.weir.remote.core.RemoteLogFacts;
-import dev.weir.remote.core.RemoteLogJob;
 import dev.weir.remote.core.RemoteLogLimits;
 import dev.weir.remote.core.RemoteLogPlanner;
 import dev.weir.remote.core.RemoteLogPlanner.Change;
@@ -253,7 +252,8 @@ public final class RemoteLogWriter {
         // it.
         var committed = committed(facts, objects);
         if (!facts.remote().isEmpty() && committed.isEmpty()) {
-            // The verification finds the cause. It may be a successor that has replaced the manifest.
+            // The verification finds the cause. It may be a successor that has replaced the
+            // manifest.
             report(RemoteLogPlanner::onManifestUnreadable);
             return;
         }

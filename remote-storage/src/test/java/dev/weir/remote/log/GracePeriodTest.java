@@ -163,7 +163,8 @@ class GracePeriodTest {
         var old = partition.state;
         partition.deletedEnd = 30;
         partition.settle();
-        partition.store.delete(KEYS.key(ObjectKind.MANIFEST, CommitCheckpoint.of(old, 0).manifestId()));
+        partition.store.delete(
+                KEYS.key(ObjectKind.MANIFEST, CommitCheckpoint.of(old, 0).manifestId()));
         partition.store.put(KEYS.key(CommitCheckpoint.of(old, 0)), new byte[1]);
         partition.store.put(
                 KEYS.key(CommitCheckpoint.of(partition.state, partition.nowMs + 100 * DELAY_MS)),

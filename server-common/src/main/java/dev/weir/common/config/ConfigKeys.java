@@ -496,7 +496,9 @@ public final class ConfigKeys {
     /// Returns how a setting of any scope differs from what is in force, such as `no effect` or
     /// `treated as 32MiB`, or empty if it applies as it is or is invalid.
     public static Optional<String> describeDeviation(String name, String value) {
-        if (isIgnored(name) || GroupConfigKeys.isIgnored(name) || isIgnoredFlushCount(name, value)) {
+        if (isIgnored(name)
+                || GroupConfigKeys.isIgnored(name)
+                || isIgnoredFlushCount(name, value)) {
             return Optional.of("no effect");
         }
         return key(name)

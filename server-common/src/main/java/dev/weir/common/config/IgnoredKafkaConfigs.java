@@ -15,8 +15,9 @@ import java.util.TreeMap;
 /// effect.
 ///
 /// They exist for tools that manage topics declaratively, which set a key, read it back, and start
-/// over if it is missing. Only keys that tune Kafka's implementation belong here. A key that changes
-/// which records are accepted or how they are stored must be applied, or its value rejected.
+/// over if it is missing. Only keys that tune Kafka's implementation belong here. A key that
+/// changes which records are accepted or how they are stored must be applied, or its value
+/// rejected.
 final class IgnoredKafkaConfigs {
 
     private static final long UNLIMITED = Long.MAX_VALUE;

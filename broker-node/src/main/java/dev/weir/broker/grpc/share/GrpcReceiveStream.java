@@ -2,11 +2,10 @@
 package dev.weir.broker.grpc.share;
 
 import com.google.protobuf.ByteString;
-import dev.weir.api.v1.ReceiveResume;
-import dev.weir.broker.service.share.receive.Resumption;
-import dev.weir.broker.service.group.share.core.ShareSessionId;
+
 import dev.weir.api.v1.ReceiveRequest;
 import dev.weir.api.v1.ReceiveResponse;
+import dev.weir.api.v1.ReceiveResume;
 import dev.weir.api.v1.ReceiveStart;
 import dev.weir.api.v1.ShareDelivery;
 import dev.weir.broker.foundation.error.ApiError;
@@ -18,11 +17,13 @@ import dev.weir.broker.grpc.CallActivity;
 import dev.weir.broker.grpc.ExpiringStream;
 import dev.weir.broker.service.fetch.wire.RecordProtos;
 import dev.weir.broker.service.group.share.core.Acknowledgement;
+import dev.weir.broker.service.group.share.core.ShareSessionId;
 import dev.weir.broker.service.share.receive.DeliveryAcknowledgement;
 import dev.weir.broker.service.share.receive.ReceiveOptions;
 import dev.weir.broker.service.share.receive.ReceiveService;
 import dev.weir.broker.service.share.receive.ReceiveStream;
 import dev.weir.broker.service.share.receive.ReceiveUpdate;
+import dev.weir.broker.service.share.receive.Resumption;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -98,7 +99,9 @@ final class GrpcReceiveStream implements StreamObserver<ReceiveRequest>, Receive
                         start.getClientId(),
                         start.getProcessingTimeoutMs(),
                         start.getDecode(),
-                        start.hasResume() ? Optional.of(decode(start.getResume())) : Optional.empty());
+                        start.hasResume()
+                                ? Optional.of(decode(start.getResume()))
+                                : Optional.empty());
         isResumable = start.hasResume();
         // A client does not read the next deliveries while it processes one.
         activity.allowUnreadResponses(true);
@@ -180,7 +183,8 @@ final class GrpcReceiveStream implements StreamObserver<ReceiveRequest>, Receive
                 .setMemberId(memberId)
                 .setHeartbeatIntervalMs(heartbeatIntervalMs);
         if (isResumable) {
-            response.getStartedBuilder().setResumeToken(ByteString.copyFrom(Resumption.encode(session)));
+            response.getStartedBuilder()
+                    .setResumeToken(ByteString.copyFrom(Resumption.encode(session)));
         }
         call.onNext(response.build());
     }
@@ -198,7 +202,10 @@ final class GrpcReceiveStream implements StreamObserver<ReceiveRequest>, Receive
                             .setRecord(RecordProtos.wrap(delivery.record()))
                             .setDeliveryCount(lock.deliveryCount())
                             .setFilterUndecided(delivery.isUndecided())
-                            .setLock(isResumable ? ByteString.copyFrom(lock.encode()) : ByteString.EMPTY));
+                            .setLock(
+                                    isResumable
+                                            ? ByteString.copyFrom(lock.encode())
+                                            : ByteString.EMPTY));
         }
         for (var outcome : update.outcomes()) {
             var error = outcome.error();

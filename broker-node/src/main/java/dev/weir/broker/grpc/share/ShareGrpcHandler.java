@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc.share;
 
-import dev.weir.api.v1.GiveUpRecordResponse;
-import dev.weir.api.v1.GiveUpRecordRequest;
 import dev.weir.api.v1.DeleteShareOffsetsRequest;
 import dev.weir.api.v1.DeleteShareOffsetsResponse;
 import dev.weir.api.v1.DescribeShareGroupRequest;
 import dev.weir.api.v1.DescribeShareGroupResponse;
 import dev.weir.api.v1.FindShareCoordinatorRequest;
 import dev.weir.api.v1.FindShareCoordinatorResponse;
+import dev.weir.api.v1.GiveUpRecordRequest;
+import dev.weir.api.v1.GiveUpRecordResponse;
 import dev.weir.api.v1.ListShareGroupsRequest;
 import dev.weir.api.v1.ListShareGroupsResponse;
 import dev.weir.api.v1.ReceiveRequest;
@@ -125,7 +125,8 @@ public final class ShareGrpcHandler extends ShareGroupServiceGrpc.ShareGroupServ
                                 request.getPartition(),
                                 request.getOffset(),
                                 caller),
-                (Boolean isGivenUp) -> GiveUpRecordResponse.newBuilder().setGivenUp(isGivenUp).build());
+                (Boolean isGivenUp) ->
+                        GiveUpRecordResponse.newBuilder().setGivenUp(isGivenUp).build());
     }
 
     @Override

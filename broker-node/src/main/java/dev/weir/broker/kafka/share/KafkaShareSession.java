@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.share;
 
-import dev.weir.broker.service.group.share.core.SessionEnd;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.broker.foundation.error.ApiError;
@@ -10,6 +9,7 @@ import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.service.share.model.ShareSession;
 import dev.weir.common.TopicIdPartition;
 

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.share;
 
-import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.LeaderHintResolver;
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.service.share.model.ShareService;
 
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
@@ -115,7 +115,8 @@ record ShareRecordHandlers(
                                     return fail(request, failure, call);
                                 });
         return isLast
-                ? response.thenCompose(last -> session.close(SessionEnd.STOPPED).thenApply(_ -> last))
+                ? response.thenCompose(
+                        last -> session.close(SessionEnd.STOPPED).thenApply(_ -> last))
                 : response;
     }
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.share;
 
-import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.kafka.KafkaCall;
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.service.share.model.ShareService;
 
 import org.jspecify.annotations.Nullable;

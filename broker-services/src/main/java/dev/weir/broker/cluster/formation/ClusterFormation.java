@@ -141,7 +141,8 @@ public final class ClusterFormation {
                         .filter(address -> !address.equals(config.internalAdvertisedAddress()))
                         .map(HostPort::toEndpoint)
                         .toList();
-        switch (FormationRules.decide(self, peers, describe(peers), config.isClusterIdConfigured())) {
+        switch (FormationRules.decide(
+                self, peers, describe(peers), config.isClusterIdConfigured())) {
             case Decision.Form(var cluster) -> {
                 store(cluster);
                 LOG.info("Formed a new cluster with the voters {}", cluster.initialVoters());

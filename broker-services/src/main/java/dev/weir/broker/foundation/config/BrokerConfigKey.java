@@ -177,11 +177,11 @@ public record BrokerConfigKey<T>(
                     "",
                     null,
                     "The nodes that form a new cluster as its voters, each with the address of its"
-                        + " internal listener (port 9402 by default). Use the same value on"
-                        + " every node. A node with this key formats its"
-                        + " empty directories itself, and takes the defaults of its id and"
-                        + " addresses from its entry. See [Static"
-                        + " configuration](../guides/static-configuration.md).");
+                            + " internal listener (port 9402 by default). Use the same value on"
+                            + " every node. A node with this key formats its"
+                            + " empty directories itself, and takes the defaults of its id and"
+                            + " addresses from its entry. See [Static"
+                            + " configuration](../guides/static-configuration.md).");
     public static final BrokerConfigKey<List<VoterConfig>> QUORUM_VOTERS =
             optional(
                     "quorum.voters",

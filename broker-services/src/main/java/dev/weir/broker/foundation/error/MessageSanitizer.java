@@ -21,8 +21,8 @@ public final class MessageSanitizer {
         return '"' + escape(value, MAX_VALUE_CHARS) + '"';
     }
 
-    /// Returns a message shortened to [#MAX_MESSAGE_CHARS] and escaped. It loses its middle, because
-    /// its start names the operation, and its end the cause or the remedy.
+    /// Returns a message shortened to [#MAX_MESSAGE_CHARS] and escaped. It loses its middle,
+    /// because its start names the operation, and its end the cause or the remedy.
     public static String message(String text) {
         if (text.length() <= MAX_MESSAGE_CHARS) {
             return TextEscaper.controls(text);

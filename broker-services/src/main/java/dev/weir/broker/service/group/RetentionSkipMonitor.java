@@ -150,7 +150,10 @@ public final class RetentionSkipMonitor {
                                 (_, failure) -> {
                                     if (failure != null) {
                                         LOG.warn(
-                                                "Group {} has skipped records that retention removed, but health cannot report them because the group's coordinator changed: {}",
+                                                "Group {} has skipped records that retention"
+                                                    + " removed, but health cannot report them"
+                                                    + " because the group's coordinator changed:"
+                                                    + " {}",
                                                 MessageSanitizer.quote(group),
                                                 ranges);
                                     }

@@ -63,7 +63,12 @@ public record SkippedRecordService(
                             byGroup.values().forEach(each -> requireRemoved(each, bounds));
                             return CompletableFuture.allOf(
                                     byGroup.entrySet().stream()
-                                            .map(each -> send(each.getKey(), each.getValue(), caller))
+                                            .map(
+                                                    each ->
+                                                            send(
+                                                                    each.getKey(),
+                                                                    each.getValue(),
+                                                                    caller))
                                             .toArray(CompletableFuture<?>[]::new));
                         });
     }
@@ -81,7 +86,8 @@ public record SkippedRecordService(
         for (var each : requested) {
             access.requireGroup(caller, Operation.DESCRIBE, each.group());
             var topic =
-                    access.resolveTopic(image, each.partition().topic(), caller, Operation.DESCRIBE);
+                    access.resolveTopic(
+                            image, each.partition().topic(), caller, Operation.DESCRIBE);
             var id = ResolvedTopic.of(topic).partition(each.partition().number());
             if (each.endOffset() < 1) {
                 throw badRequest("needs an end offset of 1 or more, not " + each.endOffset());

@@ -153,11 +153,7 @@ final class CachingSchemaResolver implements SchemaResolver {
                         target -> ENTRY_BYTES + SchemaSizes.heapBytes(target));
         ids =
                 new RefreshingCache<>(
-                        idBytes - aliasBytes,
-                        node.heap(),
-                        clock,
-                        this::fetchId,
-                        _ -> ENTRY_BYTES);
+                        idBytes - aliasBytes, node.heap(), clock, this::fetchId, _ -> ENTRY_BYTES);
     }
 
     private CompletableFuture<Optional<CachedSchema>> fetch(SchemaKey key) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share;
 
-import dev.weir.broker.service.share.model.ShareApiErrors;
 import dev.weir.broker.cluster.routing.LeaderRequest;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
@@ -17,6 +16,7 @@ import dev.weir.broker.service.group.share.core.ShareEvent;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;
 import dev.weir.broker.service.group.share.core.ShareResult;
 import dev.weir.broker.service.share.model.ShareAdminService;
+import dev.weir.broker.service.share.model.ShareApiErrors;
 import dev.weir.broker.service.share.model.ShareGroupDetails;
 import dev.weir.broker.service.share.wire.RemoteShareAdmin;
 import dev.weir.common.TopicIdPartition;
@@ -323,9 +323,13 @@ public final class DefaultShareAdminService implements ShareAdminService {
     private CompletableFuture<Boolean> giveUpLocally(
             String group, String topic, int partition, long offset, RequestContext caller) {
         return CompletableFuture.supplyAsync(
-                        () -> new ReadableTopics(groups, caller).require(topic).partition(partition),
+                        () ->
+                                new ReadableTopics(groups, caller)
+                                        .require(topic)
+                                        .partition(partition),
                         Runnable::run)
-                .thenCompose(id -> router.submitLocal(group, new ShareEvent.GiveUp(id, offset), caller))
+                .thenCompose(
+                        id -> router.submitLocal(group, new ShareEvent.GiveUp(id, offset), caller))
                 .thenApply(
                         before ->
                                 switch (((ShareResult.Inspected) before).state()) {
@@ -333,7 +337,8 @@ public final class DefaultShareAdminService implements ShareAdminService {
                                     case ARCHIVING, FINISHED -> false;
                                     case NOT_STARTED, NOT_ADMITTED ->
                                             throw new ApiException(
-                                                    ShareApiErrors.notReached(topic, partition, offset));
+                                                    ShareApiErrors.notReached(
+                                                            topic, partition, offset));
                                 });
     }
 

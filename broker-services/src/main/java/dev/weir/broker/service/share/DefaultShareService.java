@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share;
 
-import java.util.function.BooleanSupplier;
 import dev.weir.broker.cluster.routing.LeaderRequest;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
@@ -20,6 +19,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 
 /// Passes the heartbeats of share group members to their coordinators, and creates the sessions
 /// through which the members receive records. Thread-safe.

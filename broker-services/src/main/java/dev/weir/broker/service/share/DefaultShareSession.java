@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share;
 
-import java.util.function.BooleanSupplier;
-import dev.weir.broker.service.group.share.core.ShareSessionId;
-import dev.weir.broker.service.group.share.core.SessionEnd;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.broker.foundation.error.ApiError;
@@ -12,13 +9,16 @@ import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.service.group.share.core.ShareDemand;
+import dev.weir.broker.service.group.share.core.ShareSessionId;
 import dev.weir.broker.service.share.model.ShareSession;
 
 import org.jspecify.annotations.Nullable;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 
 /// A client's session in a share group, on the node that the client is connected to. It runs one
 /// [SessionFetch] at a time, and reports the session's end after the last one. Thread-safe.
@@ -44,7 +44,11 @@ final class DefaultShareSession implements ShareSession {
     private long chargedBytes;
 
     /// @throws ApiException `SUBSCRIPTION_LIMIT` if the session does not fit into `budget`
-    DefaultShareSession(SessionPoller poller, ShareLogReader logs, MemoryBudget budget, BooleanSupplier isNodeStopping) {
+    DefaultShareSession(
+            SessionPoller poller,
+            ShareLogReader logs,
+            MemoryBudget budget,
+            BooleanSupplier isNodeStopping) {
         this.poller = poller;
         this.isNodeStopping = isNodeStopping;
         this.logs = logs;
@@ -144,7 +148,8 @@ final class DefaultShareSession implements ShareSession {
     @Override
     public synchronized CompletableFuture<Void> close(SessionEnd cause) {
         if (closeCause == null) {
-            // A stopping node closes connections, which must not look like crashes of their workers.
+            // A stopping node closes connections, which must not look like crashes of their
+            // workers.
             boolean isInterrupted = cause != SessionEnd.STOPPED && isNodeStopping.getAsBoolean();
             closeCause = isInterrupted ? SessionEnd.INTERRUPTED : cause;
             if (current == null) {

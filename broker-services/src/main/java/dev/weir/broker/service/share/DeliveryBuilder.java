@@ -116,19 +116,15 @@ final class DeliveryBuilder {
         while (nextOffset() < endOffset) {
             var range = remaining.remove();
             if (range.lastOffset() >= endOffset) {
-                remaining.addFirst(
-                        range.withBounds(endOffset, range.lastOffset()));
-                range =
-                        range.withBounds(range.firstOffset(), endOffset - 1);
+                remaining.addFirst(range.withBounds(endOffset, range.lastOffset()));
+                range = range.withBounds(range.firstOffset(), endOffset - 1);
             }
             receiver.accept(range);
         }
     }
 
     private void deliver(AcquiredRange range) {
-        boolean continuesLast =
-                !delivered.isEmpty()
-                        && delivered.getLast().isContinuedBy(range);
+        boolean continuesLast = !delivered.isEmpty() && delivered.getLast().isContinuedBy(range);
         long firstOffset = (continuesLast ? delivered.removeLast() : range).firstOffset();
         delivered.add(range.withBounds(firstOffset, range.lastOffset()));
     }

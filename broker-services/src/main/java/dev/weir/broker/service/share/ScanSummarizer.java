@@ -176,7 +176,13 @@ final class ScanSummarizer {
                 nextOffset = batch.nextOffset();
             }
         } finally {
-            addRun(batch, first, hashes.size(), nextOffset == batch.nextOffset(), hashes, isRunUndecided);
+            addRun(
+                    batch,
+                    first,
+                    hashes.size(),
+                    nextOffset == batch.nextOffset(),
+                    hashes,
+                    isRunUndecided);
         }
     }
 
@@ -187,7 +193,12 @@ final class ScanSummarizer {
     }
 
     private void addRun(
-            RecordBatch batch, long first, int count, boolean endsBatch, List<Long> hashes, boolean isUndecided) {
+            RecordBatch batch,
+            long first,
+            int count,
+            boolean endsBatch,
+            List<Long> hashes,
+            boolean isUndecided) {
         if (count > 0) {
             int recordBytes = Math.ceilDiv(batch.sizeBytes(), batch.recordCount());
             runs.add(
@@ -196,7 +207,8 @@ final class ScanSummarizer {
                             count,
                             recordBytes,
                             endsBatch,
-                            query.hashesKeys() ? List.copyOf(hashes) : List.of(), isUndecided));
+                            query.hashesKeys() ? List.copyOf(hashes) : List.of(),
+                            isUndecided));
         }
     }
 }

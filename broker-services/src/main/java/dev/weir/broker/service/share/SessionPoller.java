@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share;
 
-import java.util.stream.Stream;
-import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.cluster.routing.LeaderRequest;
 import dev.weir.broker.cluster.routing.LeaderRequest.Retry;
 import dev.weir.broker.foundation.error.ApiError;
@@ -12,6 +10,7 @@ import dev.weir.broker.foundation.error.StreamErrors;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.group.share.core.Acknowledgement;
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.service.group.share.core.ShareDemand;
 import dev.weir.broker.service.group.share.core.ShareEvent;
 import dev.weir.broker.service.group.share.core.ShareLimits;
@@ -30,6 +29,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.LongFunction;
+import java.util.stream.Stream;
 
 /// Sends the requests of one share session to the group's coordinator, and retries them.
 ///
@@ -176,7 +176,12 @@ final class SessionPoller {
         var earlier = unconfirmed;
         unconfirmed = List.of();
         if (earlier.isEmpty()
-                || send(withoutDemand(receivedSequence, earlier, Optional.empty()), true, caller, POLL_TIMEOUT_MS).isPresent()) {
+                || send(
+                                withoutDemand(receivedSequence, earlier, Optional.empty()),
+                                true,
+                                caller,
+                                POLL_TIMEOUT_MS)
+                        .isPresent()) {
             return true;
         }
         unconfirmed = earlier;
@@ -193,7 +198,11 @@ final class SessionPoller {
 
     /// Gives back some of the records of `reply`, and returns whether that was confirmed.
     boolean giveBack(Reply reply, List<Acknowledgement> records, RequestContext caller) {
-        return send(withoutDemand(reply.sequence(), records, Optional.empty()), true, caller, POLL_TIMEOUT_MS)
+        return send(
+                        withoutDemand(reply.sequence(), records, Optional.empty()),
+                        true,
+                        caller,
+                        POLL_TIMEOUT_MS)
                 .isPresent();
     }
 

@@ -43,8 +43,8 @@ public record BackupSegment(
         return batch.recordCount() > 0 && !batch.isControl();
     }
 
-    /// Returns the time from which `retention.ms` counts for a batch, in milliseconds since the Unix
-    /// epoch, or `Long.MAX_VALUE` if the batch has no timestamps.
+    /// Returns the time from which `retention.ms` counts for a batch, in milliseconds since the
+    /// Unix epoch, or `Long.MAX_VALUE` if the batch has no timestamps.
     public static long timestampMs(RecordBatch batch) {
         return batch.maxTimestampMs() < 0 ? Long.MAX_VALUE : batch.maxTimestampMs();
     }

@@ -106,8 +106,8 @@ public record BackupShortfall(
                 maySplitTransactions);
     }
 
-    /// Returns whether a failure kept records, schemas or group offsets out of the backup, ACLs
-    /// may have, or the group offsets may be ahead of its records.
+    /// Returns whether a failure kept records, schemas or group offsets out of the backup, ACLs may
+    /// have, or the group offsets may be ahead of its records.
     public boolean isIncomplete() {
         return missing.stream().anyMatch(each -> each.range.isFailure())
                 || !offsetsAheadOf.isEmpty()

@@ -141,7 +141,8 @@ public record PartitionBackup(
         all.addAll(segments);
         var ranges =
                 new ArrayList<>(
-                        earlier.without(Math.min(earlier.endOffset, logStartOffset), Long.MAX_VALUE));
+                        earlier.without(
+                                Math.min(earlier.endOffset, logStartOffset), Long.MAX_VALUE));
         ranges.addAll(missingRanges());
         return new PartitionBackup(
                 offset, endOffset, all, lastBatch, syncedAtMs, divergences, null, ranges);

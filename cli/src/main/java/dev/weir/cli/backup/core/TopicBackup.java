@@ -134,8 +134,8 @@ public record TopicBackup(
         return removals().stream().mapToLong(Removal::uncopiedOffsets).sum();
     }
 
-    /// Returns whether this is a later state of the same copy, which has all records of `old` except
-    /// those below its log start offsets.
+    /// Returns whether this is a later state of the same copy, which has all records of `old`
+    /// except those below its log start offsets.
     public boolean continues(TopicBackup old) {
         return isTiered() == old.isTiered()
                 && partitions.size() >= old.partitions.size()

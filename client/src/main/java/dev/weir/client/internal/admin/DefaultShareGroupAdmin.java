@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.internal.admin;
 
-import dev.weir.api.v1.GiveUpRecordRequest;
 import dev.weir.api.v1.DeleteShareOffsetsRequest;
 import dev.weir.api.v1.DescribeShareGroupRequest;
 import dev.weir.api.v1.DescribeShareGroupResponse;
+import dev.weir.api.v1.GiveUpRecordRequest;
 import dev.weir.api.v1.ListShareGroupsRequest;
 import dev.weir.api.v1.ListShareGroupsResponse;
 import dev.weir.api.v1.ResendDeadLettersRequest;

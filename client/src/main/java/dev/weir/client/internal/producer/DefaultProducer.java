@@ -116,7 +116,9 @@ public final class DefaultProducer implements Producer, ProducerStats.Source {
                         .client()
                         // The records of an open transaction are aborted, so they need no flush.
                         .addCloseListener(
-                                transactionalId.isEmpty() ? this::close : () -> close(Duration.ZERO));
+                                transactionalId.isEmpty()
+                                        ? this::close
+                                        : () -> close(Duration.ZERO));
     }
 
     @Override

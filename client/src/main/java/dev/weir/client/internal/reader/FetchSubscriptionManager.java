@@ -281,7 +281,8 @@ final class FetchSubscriptionManager {
     private void onOutOfRange(PartitionFetchState assignment, ClientException.Rejected failure) {
         var position = assignment.cursor.position();
         if (position.isEmpty()) {
-            // The log changed while the node resolved the start position. The retry resolves it again.
+            // The log changed while the node resolved the start position. The retry resolves it
+            // again.
             return;
         }
         var removed = RemovedRecords.at(assignment.partition, position.getAsLong(), failure);

@@ -1,32 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.internal.worker;
 
-import dev.weir.client.ErrorReasons;
-import dev.weir.client.ClientException;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.Objects;
-import java.util.Optional;
-import java.util.Map;
-import io.grpc.Status;
 import com.google.protobuf.ByteString;
 
 import dev.weir.api.v1.ReceiveRequest;
 import dev.weir.api.v1.ShareDelivery;
 import dev.weir.api.v1.StoredRecord;
+import dev.weir.client.ClientException;
 import dev.weir.client.ConsumerRecord;
 import dev.weir.client.Delivery;
+import dev.weir.client.ErrorReasons;
 import dev.weir.client.TopicPartition;
 import dev.weir.record.Record;
 import dev.weir.record.RecordHeader;
+
+import io.grpc.Status;
 
 import org.jspecify.annotations.Nullable;
 
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
+import java.util.concurrent.atomic.AtomicReference;
 
 /// Implements [Delivery] by passing its first acknowledgement to the worker's [HeldDeliveries].
 /// Thread-safe.
@@ -184,7 +183,10 @@ final class DefaultDelivery implements Delivery {
                 new ClientException.Rejected(
                         Status.Code.FAILED_PRECONDITION,
                         ErrorReasons.INVALID_RECORD_STATE,
-                        "the acknowledgement was not sent" + (mayBeApplied ? " again" : "") + ", because " + cause,
+                        "the acknowledgement was not sent"
+                                + (mayBeApplied ? " again" : "")
+                                + ", because "
+                                + cause,
                         Map.of(),
                         Optional.empty()));
     }

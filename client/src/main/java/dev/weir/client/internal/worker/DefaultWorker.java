@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.internal.worker;
 
-import java.util.List;
 import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.client.ClientException;
 import dev.weir.client.DeliveryHandler;
@@ -20,6 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
@@ -212,7 +212,9 @@ public final class DefaultWorker implements Worker {
                 var unused = Thread.startVirtualThread(() -> discoverNodes(channel));
             }
             boolean isFinished =
-                    stream.isDrained() && dispatcher.isIdle() && (stream.hasStarted() || held.isEmpty());
+                    stream.isDrained()
+                            && dispatcher.isIdle()
+                            && (stream.hasStarted() || held.isEmpty());
             stream.send(nowMs, this::isClosing);
             if (nowMs >= deadlineMs) {
                 // In this order, so that an interrupted handler cannot accept its record.

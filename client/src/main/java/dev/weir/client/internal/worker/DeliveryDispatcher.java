@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.internal.worker;
 
-import java.util.HashMap;
-import java.util.Map;
 import dev.weir.client.DeliveryHandler;
 
 import org.jspecify.annotations.Nullable;
@@ -10,8 +8,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.util.ArrayDeque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 
@@ -76,7 +76,8 @@ final class DeliveryDispatcher {
     private void run() {
         for (var delivery = next(); delivery != null; delivery = next()) {
             if (delivery.hasLostLock()) {
-                // Another worker may have the record. The release only frees its place in the stream.
+                // Another worker may have the record. The release only frees its place in the
+                // stream.
                 delivery.onHandled(false);
                 continue;
             }

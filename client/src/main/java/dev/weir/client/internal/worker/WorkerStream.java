@@ -1,21 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.internal.worker;
 
-import dev.weir.api.v1.ReceiveStarted;
-import dev.weir.api.v1.ReceiveResume;
 import dev.weir.api.v1.AcknowledgementFailure;
 import dev.weir.api.v1.ReceiveRequest;
 import dev.weir.api.v1.ReceiveResponse;
+import dev.weir.api.v1.ReceiveResume;
 import dev.weir.api.v1.ReceiveStart;
+import dev.weir.api.v1.ReceiveStarted;
 import dev.weir.api.v1.ShareGroupServiceGrpc;
 import dev.weir.client.ClientException;
-import dev.weir.client.Delivery;
 import dev.weir.client.ErrorReasons;
 import dev.weir.client.WorkerConfig;
 import dev.weir.client.internal.connection.GrpcErrorMapper;
 
 import io.grpc.Channel;
-import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 
 import org.jspecify.annotations.Nullable;
@@ -27,13 +25,10 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 
 /// One `Receive` call of a worker. It sends acknowledgements and heartbeats, renews the locks of
 /// unacknowledged deliveries, and completes the results of acknowledgements.
@@ -236,7 +231,8 @@ final class WorkerStream implements StreamObserver<ReceiveResponse> {
             }
             var id = ids.remove(delivery);
             if (id == null) {
-                delivery.failWithoutLock("its stream has ended, and a node of an earlier release cannot resume it");
+                delivery.failWithoutLock(
+                        "its stream has ended, and a node of an earlier release cannot resume it");
             } else {
                 delivery.addAcknowledgementTo(request, id);
                 locked.remove(id);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share;
 
-import dev.weir.client.TopicPartition;
 import static dev.weir.broker.TestTransactionalProducer.CALLER;
 import static dev.weir.broker.service.group.share.core.Acknowledgement.Type.ACCEPT;
 import static dev.weir.testkit.Await.await;
@@ -16,6 +15,7 @@ import dev.weir.client.ConfigResource;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
+import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigKeys;
@@ -103,7 +103,8 @@ class ShareFailoverTest {
     }
 
     @Test
-    void acceptanceThatOutlastsItsTimeoutIsAppliedWhenTheCoordinatorReturns(@TempDir Path directory) {
+    void acceptanceThatOutlastsItsTimeoutIsAppliedWhenTheCoordinatorReturns(
+            @TempDir Path directory) {
         try (var cluster = TestCluster.ofThree(directory);
                 var client = WeirClient.connect(cluster.bootstrap())) {
             cluster.createTopic(NAME, 1);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share;
 
-import dev.weir.broker.service.group.share.core.SessionEnd;
 import static dev.weir.broker.TestTransactionalProducer.CALLER;
 import static dev.weir.broker.service.group.share.core.Acknowledgement.Type.ACCEPT;
 import static dev.weir.broker.service.group.share.core.Acknowledgement.Type.RELEASE;
@@ -25,6 +24,7 @@ import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
 import dev.weir.broker.foundation.net.ContextHeader;
 import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;
 import dev.weir.broker.service.share.model.ShareAdminService;
 import dev.weir.broker.service.share.model.ShareGroupDetails;

@@ -66,9 +66,9 @@ public final class FormationRules {
 
     /// Returns the id that a node without `cluster.id` must take in place of its random one.
     ///
-    /// That is the id of an existing cluster, or else that of the node that would form one. A single
-    /// response may come from an outdated DNS record, so it needs a majority of the initial nodes, or
-    /// responses from all peers that name no second cluster.
+    /// That is the id of an existing cluster, or else that of the node that would form one. A
+    /// single response may come from an outdated DNS record, so it needs a majority of the initial
+    /// nodes, or responses from all peers that name no second cluster.
     private static Optional<UUID> idToAdopt(
             Unformed self, List<Endpoint> peers, Map<Endpoint, FormationState> responses) {
         var formed = new LinkedHashMap<>(responses);

@@ -44,7 +44,8 @@ final class ShareProblemTracker {
     ///
     /// @param nowMs the monotonic time
     /// @param wallMs the time in milliseconds since the Unix epoch
-    Map<ShareProblem, SortedSet<String>> update(List<ShareGroupSnapshot> groups, long nowMs, long wallMs) {
+    Map<ShareProblem, SortedSet<String>> update(
+            List<ShareGroupSnapshot> groups, long nowMs, long wallMs) {
         var found = new EnumMap<ShareProblem, SortedSet<String>>(ShareProblem.class);
         var current = new HashMap<Key, Stall>();
         for (var group : groups) {
@@ -78,7 +79,8 @@ final class ShareProblemTracker {
                 }
             }
             problems.forEach(
-                    problem -> found.computeIfAbsent(problem, _ -> new TreeSet<>()).add(group.name()));
+                    problem ->
+                            found.computeIfAbsent(problem, _ -> new TreeSet<>()).add(group.name()));
         }
         stalls = current;
         backlogs.keySet()

@@ -8,8 +8,8 @@ public enum GroupDecision {
     SKIP,
     /// The record matches, or is a tombstone that the filter does not rule out.
     DELIVER,
-    /// The record is delivered and marked, because a field has another type than the filter expects,
-    /// or a conversion or calculation fails.
+    /// The record is delivered and marked, because a field has another type than the filter
+    /// expects, or a conversion or calculation fails.
     WRONG_TYPE,
     /// The record is delivered and marked; see [RecordMatcher.Result#UNDECODABLE].
     UNDECODABLE,
@@ -21,7 +21,8 @@ public enum GroupDecision {
 
     /// @param result the result of an evaluation in which operands of different types are an error
     /// @param hasWrongType whether an operation has failed although its operands were present
-    static GroupDecision of(RecordMatcher.Result result, boolean hasWrongType, boolean isTombstone) {
+    static GroupDecision of(
+            RecordMatcher.Result result, boolean hasWrongType, boolean isTombstone) {
         return switch (result) {
             case MATCH -> DELIVER;
             case NO_MATCH -> SKIP;

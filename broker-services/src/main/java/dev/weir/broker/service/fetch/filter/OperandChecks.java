@@ -133,8 +133,8 @@ final class OperandChecks {
             return hasWrongType || running != null;
         }
 
-        /// Receives the value of a subexpression, and fails the comparison that it completes if
-        /// the operands have different types.
+        /// Receives the value of a subexpression, and fails the comparison that it completes if the
+        /// operands have different types.
         void onValue(long id, Object value) {
             hasWrongType |= running != null && running.id() != id;
             running = null;

@@ -157,8 +157,8 @@ public sealed interface GroupEvent {
     /// A request from outside the group to set or delete committed offsets. If it succeeds, it gets
     /// a [GroupEffect.OffsetCommitResponse].
     ///
-    /// @param isReset whether an operator has chosen the offsets, which clears the [SkippedRange] of
-    ///   their partitions
+    /// @param isReset whether an operator has chosen the offsets, which clears the [SkippedRange]
+    ///   of their partitions
     record AlterOffsets(
             long callId,
             SortedMap<TopicIdPartition, CommittedOffset> offsets,

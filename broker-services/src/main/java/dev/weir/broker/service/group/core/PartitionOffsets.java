@@ -21,8 +21,8 @@ import java.util.Optional;
 ///   which they were sent
 record PartitionOffsets(@Nullable CommittedOffset committed, List<PendingOffset> pending) {
 
-    /// Returns the highest offset that the group has committed or sent in an open transaction. It is
-    /// negative if the group has no committed position.
+    /// Returns the highest offset that the group has committed or sent in an open transaction. It
+    /// is negative if the group has no committed position.
     long position() {
         if (committed == null || !committed.isPosition()) {
             return -1;

@@ -75,7 +75,10 @@ public final class SkipTracker {
             return offsets;
         }
         advances.computeIfAbsent(group, _ -> new TreeMap<>())
-                .merge(partition, new Advance(group, partition, position, next), Advance::followedBy);
+                .merge(
+                        partition,
+                        new Advance(group, partition, position, next),
+                        Advance::followedBy);
         // A commit that stays below the boundary is for records that the consumer had fetched.
         long deletedBefore = deletedBefore(image.get(), partition);
         return position < deletedBefore && deletedBefore <= next

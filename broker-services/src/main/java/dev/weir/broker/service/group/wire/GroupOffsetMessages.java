@@ -63,7 +63,8 @@ public final class GroupOffsetMessages {
     public static SkippedRange fromMessage(SkippedRangeValue value) {
         return value.getEndOffset() == 0
                 ? SkippedRange.NONE
-                : new SkippedRange(value.getStartOffset(), value.getEndOffset(), value.getRecords());
+                : new SkippedRange(
+                        value.getStartOffset(), value.getEndOffset(), value.getRecords());
     }
 
     public static List<SkipAcknowledgement> acknowledgements(List<SkippedRecordsRef> refs) {

@@ -117,7 +117,7 @@ final class ShareRecordCodec {
                             .setRecordSize(run.recordBytes())
                             .setEndsBatch(run.endsBatch())
                             .setUndecided(run.isUndecided())
-.addAllKeyHashes(run.keyHashes())
+                            .addAllKeyHashes(run.keyHashes())
                             .setDeliveries(range.deliveryCount())
                             .setReturns(range.returns())
                             .setRefusals(range.refusals());
@@ -256,7 +256,8 @@ final class ShareRecordCodec {
                             range.getCount(),
                             range.getRecordSize(),
                             range.getEndsBatch(),
-                            range.getKeyHashesList(), range.getUndecided());
+                            range.getKeyHashesList(),
+                            range.getUndecided());
             Status status =
                     switch (range.getStatusCase()) {
                         case STATUS_NOT_SET -> new Status.Waiting();
@@ -266,7 +267,12 @@ final class ShareRecordCodec {
                         case ARCHIVE_REASON -> new Status.Archiving(range.getArchiveReason());
                     };
             ranges.add(
-                    new ShareRecord.Range(run, range.getDeliveries(), range.getReturns(), range.getRefusals(), status));
+                    new ShareRecord.Range(
+                            run,
+                            range.getDeliveries(),
+                            range.getReturns(),
+                            range.getRefusals(),
+                            status));
             endOffset = run.firstOffset() + run.count();
         }
         return ranges;

@@ -104,7 +104,10 @@ public record TopicCompression(
         var message =
                 "a batch of %d bytes exceeds the limit of %d bytes once it has the compression.type of topic '%s' (%s); send smaller batches, or increase the topic's max.message.bytes"
                         .formatted(
-                                sentBytes, limitBytes, topic, recompressor.target().lowerCaseName());
+                                sentBytes,
+                                limitBytes,
+                                topic,
+                                recompressor.target().lowerCaseName());
         return new ApiException(
                 ApiError.of(ErrorReason.MESSAGE_TOO_LARGE, message)
                         .with("limit", limitBytes)

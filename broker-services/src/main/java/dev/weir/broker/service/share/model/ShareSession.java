@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share.model;
 
-import dev.weir.broker.service.group.share.core.ShareEvent;
-import dev.weir.broker.service.group.share.core.ShareSessionId;
-import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.group.share.core.Acknowledgement;
 import dev.weir.broker.service.group.share.core.AcquiredRange;
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.service.group.share.core.ShareDemand;
+import dev.weir.broker.service.group.share.core.ShareEvent;
+import dev.weir.broker.service.group.share.core.ShareSessionId;
 import dev.weir.common.TopicIdPartition;
 
 import java.nio.ByteBuffer;

@@ -218,8 +218,7 @@ final class AcquiredRecords {
             if (range.lastOffset() < endOffset) {
                 return range;
             }
-            remaining.addFirst(
-                    range.withBounds(endOffset, range.lastOffset()));
+            remaining.addFirst(range.withBounds(endOffset, range.lastOffset()));
             return range.withBounds(range.firstOffset(), endOffset - 1);
         }
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share.receive;
 
-import dev.weir.broker.service.group.share.core.ShareSessionId;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.service.group.share.core.Acknowledgement;
+import dev.weir.broker.service.group.share.core.ShareSessionId;
 import dev.weir.broker.service.share.model.ShareSession;
 import dev.weir.common.TopicIdPartition;
 
@@ -137,7 +137,11 @@ final class DeliveryWindow {
     /// Queues a renewal of every delivery that is held.
     synchronized void renewAll() {
         List.copyOf(held.keySet())
-                .forEach(id -> acknowledge(DeliveryAcknowledgement.of(id, Acknowledgement.Type.RENEW)));
+                .forEach(
+                        id ->
+                                acknowledge(
+                                        DeliveryAcknowledgement.of(
+                                                id, Acknowledgement.Type.RENEW)));
     }
 
     /// Invalidates the earlier deliveries of the offsets that a fetch has acquired again. After an
@@ -162,7 +166,8 @@ final class DeliveryWindow {
     }
 
     /// Assigns delivery ids to the records of one fetch.
-    synchronized List<ReceiveUpdate.Delivery> add(ShareSessionId session, List<AcquiredRecords.Entry> records) {
+    synchronized List<ReceiveUpdate.Delivery> add(
+            ShareSessionId session, List<AcquiredRecords.Entry> records) {
         var deliveries = new ArrayList<ReceiveUpdate.Delivery>(records.size());
         long firstId = lastId + 1;
         for (var entry : records) {
@@ -234,7 +239,8 @@ final class DeliveryWindow {
         queued.clear();
         lastRenewal += submitted.size();
         return new Submission(
-                submitted.stream().map(DeliveryWindow::merge).toList(), Math.max(0, limit - held.size()));
+                submitted.stream().map(DeliveryWindow::merge).toList(),
+                Math.max(0, limit - held.size()));
     }
 
     private static Acknowledgement merge(List<Queued> run) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share.receive;
 
-import java.util.Optional;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.TopicErrors;
@@ -10,6 +9,7 @@ import dev.weir.broker.service.group.model.GroupApiErrors;
 import dev.weir.broker.service.group.share.core.ShareLimits;
 
 import java.util.List;
+import java.util.Optional;
 
 /// The settings with which a client starts a [ReceiveStream]. Immutable.
 ///

@@ -78,7 +78,9 @@ public final class ReceiveService {
         long bytes =
                 STREAM_BYTES
                         + TOPIC_BYTES * options.topics().size()
-                        + DELIVERY_BYTES * Math.max(options.maxUnacknowledged(), options.resumedLocks().size());
+                        + DELIVERY_BYTES
+                                * Math.max(
+                                        options.maxUnacknowledged(), options.resumedLocks().size());
         if (!share.tryAcquireWithinShare(bytes)) {
             throw new ApiException(
                     ApiError.of(

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share.receive;
 
-import dev.weir.broker.service.group.share.core.ShareSessionId;
-import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
@@ -14,8 +12,10 @@ import dev.weir.broker.foundation.limits.memory.FetchMemoryLimiter;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.group.MemberLiveness;
 import dev.weir.broker.service.group.share.core.Acknowledgement;
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.service.group.share.core.ShareDemand;
 import dev.weir.broker.service.group.share.core.ShareLimits;
+import dev.weir.broker.service.group.share.core.ShareSessionId;
 import dev.weir.broker.service.share.model.ShareSession;
 
 import org.jspecify.annotations.Nullable;
@@ -317,7 +317,9 @@ public final class ReceiveStream implements OpenStreamRegistry.Stream {
         if (!hasStarted && membership.hasStarted() && hasResumed && !isCancelled) {
             hasStarted = true;
             responder.sendStarted(
-                    membership.memberId(), MemberLiveness.heartbeatIntervalMs(caller), session.id());
+                    membership.memberId(),
+                    MemberLiveness.heartbeatIntervalMs(caller),
+                    session.id());
         }
     }
 

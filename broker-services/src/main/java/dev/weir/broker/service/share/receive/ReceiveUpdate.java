@@ -19,7 +19,11 @@ public record ReceiveUpdate(List<Delivery> deliveries, List<Outcome> outcomes, i
     /// @param record shares no memory with its batch
     /// @param isUndecided whether the group's filter could not decide about the record
     public record Delivery(
-            long id, String topic, ResponseRecord record, Resumption.Lock lock, boolean isUndecided) {}
+            long id,
+            String topic,
+            ResponseRecord record,
+            Resumption.Lock lock,
+            boolean isUndecided) {}
 
     /// The result of an acknowledgement.
     ///

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share.wire;
 
-import dev.weir.api.v1.GiveUpRecordResponse;
-import dev.weir.api.v1.GiveUpRecordRequest;
 import dev.weir.api.v1.DeleteShareOffsetsRequest;
 import dev.weir.api.v1.DescribeShareGroupRequest;
+import dev.weir.api.v1.GiveUpRecordRequest;
+import dev.weir.api.v1.GiveUpRecordResponse;
 import dev.weir.api.v1.ListShareGroupsRequest;
 import dev.weir.api.v1.ResetShareOffsetsRequest;
 import dev.weir.api.v1.ShareGroupServiceGrpc;
@@ -65,7 +65,12 @@ public record RemoteShareAdmin(PeerClient peers) {
 
     /// See [ShareAdminService#giveUp].
     public CompletableFuture<Boolean> giveUp(
-            int nodeId, String group, String topic, int partition, long offset, RequestContext caller) {
+            int nodeId,
+            String group,
+            String topic,
+            int partition,
+            long offset,
+            RequestContext caller) {
         var request =
                 GiveUpRecordRequest.newBuilder()
                         .setGroup(group)

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share.wire;
 
-import dev.weir.api.internal.v1.ShareSessionEnd;
-import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.api.internal.v1.GroupPartitionKey;
 import dev.weir.api.internal.v1.SaveResendOffsetRequest;
 import dev.weir.api.internal.v1.ShareAckMessage;
@@ -16,6 +14,7 @@ import dev.weir.api.internal.v1.ShareHeartbeatResponse;
 import dev.weir.api.internal.v1.SharePollRequest;
 import dev.weir.api.internal.v1.SharePollResponse;
 import dev.weir.api.internal.v1.ShareRangeMessage;
+import dev.weir.api.internal.v1.ShareSessionEnd;
 import dev.weir.api.internal.v1.ShareSessionMessage;
 import dev.weir.api.internal.v1.ShareTopicMessage;
 import dev.weir.broker.foundation.error.ApiError;
@@ -24,6 +23,7 @@ import dev.weir.broker.foundation.net.TopicRefs;
 import dev.weir.broker.service.group.share.core.Acknowledgement;
 import dev.weir.broker.service.group.share.core.AcquiredRange;
 import dev.weir.broker.service.group.share.core.ResendPosition;
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.service.group.share.core.ShareDemand;
 import dev.weir.broker.service.group.share.core.ShareEvent;
 import dev.weir.broker.service.group.share.core.ShareResult;
@@ -127,7 +127,8 @@ public final class ShareEventMessages {
                         ShareRangeMessage.newBuilder()
                                 .setFirstOffset(range.firstOffset())
                                 .setLastOffset(range.lastOffset())
-                                .setDeliveryCount(range.deliveryCount()).setUndecided(range.isUndecided()));
+                                .setDeliveryCount(range.deliveryCount())
+                                .setUndecided(range.isUndecided()));
             }
             message.addAcquired(acquisition);
         }
@@ -179,8 +180,7 @@ public final class ShareEventMessages {
                 };
         var message = ShareAckMessage.newBuilder();
         each.acquiredBy().ifPresent(id -> message.setAcquiredBy(encode(id)));
-        return message
-                .setPartition(ShareLogMessages.encode(each.partition()))
+        return message.setPartition(ShareLogMessages.encode(each.partition()))
                 .setFirstOffset(each.firstOffset())
                 .setLastOffset(each.lastOffset())
                 .setType(type)
@@ -259,7 +259,8 @@ public final class ShareEventMessages {
                         new AcquiredRange(
                                 range.getFirstOffset(),
                                 range.getLastOffset(),
-                                range.getDeliveryCount(), range.getUndecided()));
+                                range.getDeliveryCount(),
+                                range.getUndecided()));
             }
             acquired.add(
                     new ShareResult.Acquisition(

@@ -85,7 +85,7 @@ public final class ShareLogMessages {
                             .setRecordBytes(run.recordBytes())
                             .setEndsBatch(run.endsBatch())
                             .setUndecided(run.isUndecided())
-.addAllKeyHashes(run.keyHashes()));
+                            .addAllKeyHashes(run.keyHashes()));
         }
         return message.setNextOffset(summary.nextOffset())
                 .setLogStartOffset(summary.logStartOffset())
@@ -160,7 +160,8 @@ public final class ShareLogMessages {
                             run.getCount(),
                             run.getRecordBytes(),
                             run.getEndsBatch(),
-                            run.getKeyHashesList(), run.getUndecided()));
+                            run.getKeyHashesList(),
+                            run.getUndecided()));
         }
         return new ScanOutcome.Summary(
                 runs,

@@ -72,7 +72,8 @@ class FormationRulesTest {
 
         assertThat(decide(false, 2, first, null))
                 .isEqualTo(new Decision.Wait("peer:2 does not respond"));
-        assertThat(decide(false, 2, first, empty(3))).isEqualTo(new Decision.AdoptId(OTHER_CLUSTER));
+        assertThat(decide(false, 2, first, empty(3)))
+                .isEqualTo(new Decision.AdoptId(OTHER_CLUSTER));
         assertThat(decide(false, 1, second, third)).isInstanceOf(Decision.Wait.class);
         assertThat(decide(false, 1, empty(2), empty(3))).isEqualTo(new Decision.Form(FORMED));
     }

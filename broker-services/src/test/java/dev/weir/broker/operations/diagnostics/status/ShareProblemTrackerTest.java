@@ -42,7 +42,8 @@ class ShareProblemTrackerTest {
     @Test
     void unreadableRecordIsReportedWhileOthersAreFinished() {
         assertThat(sample(0, Limit.NONE, 1, 0, "corrupt")).isEmpty();
-        assertThat(sample(60_000, Limit.NONE, 2, 0, "corrupt")).containsExactly(ShareProblem.STALLED);
+        assertThat(sample(60_000, Limit.NONE, 2, 0, "corrupt"))
+                .containsExactly(ShareProblem.STALLED);
         assertThat(sample(65_000, Limit.NONE, 3, 0, "")).isEmpty();
     }
 
@@ -57,7 +58,8 @@ class ShareProblemTrackerTest {
         assertThat(sample(1, 1, 1, Failing.NONE)).containsExactly(ShareProblem.DISCARDED);
         assertThat(sample(60_001, 2, 60_001, Failing.NONE))
                 .containsExactly(ShareProblem.DISCARDED, ShareProblem.STALLED);
-        assertThat(sample(3_660_001, 2, 60_001, Failing.NONE)).containsExactly(ShareProblem.STALLED);
+        assertThat(sample(3_660_001, 2, 60_001, Failing.NONE))
+                .containsExactly(ShareProblem.STALLED);
     }
 
     @Test
@@ -85,7 +87,8 @@ class ShareProblemTrackerTest {
     void newRecordsWithoutMembersAreReportedForADay() {
         assertThat(measure(0, true, backlog(0, 200))).isEmpty();
         assertThat(measure(60_000, false, backlog(0, 200))).isEmpty();
-        assertThat(measure(90_000, false, backlog(0, 201))).containsExactly(ShareProblem.WITHOUT_MEMBERS);
+        assertThat(measure(90_000, false, backlog(0, 201)))
+                .containsExactly(ShareProblem.WITHOUT_MEMBERS);
         assertThat(measure(86_400_000, false, backlog(0, 202))).isEmpty();
     }
 
@@ -97,7 +100,8 @@ class ShareProblemTrackerTest {
     }
 
     /// Samples a partition that is at its limit of locks, and has accepted nothing.
-    private Set<ShareProblem> sample(long nowMs, long discarded, long lastDiscardMs, Failing failing) {
+    private Set<ShareProblem> sample(
+            long nowMs, long discarded, long lastDiscardMs, Failing failing) {
         var partition =
                 new PartitionState(
                         "jobs",

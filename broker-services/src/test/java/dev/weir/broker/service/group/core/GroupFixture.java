@@ -153,7 +153,9 @@ public final class GroupFixture {
                         1);
         image =
                 image.with(
-                        List.of(new BrokerRegistered(registration), new BrokerUnfenced(nodeId, nodeId)));
+                        List.of(
+                                new BrokerRegistered(registration),
+                                new BrokerUnfenced(nodeId, nodeId)));
         shard.onMetadataChanged(image, time());
         drain();
     }

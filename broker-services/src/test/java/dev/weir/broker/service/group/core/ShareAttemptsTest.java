@@ -55,14 +55,18 @@ class ShareAttemptsTest {
         for (int count = 1; count <= 7; count++) {
             assertThat(session.acquire(1)).containsExactly(new AcquiredRange(0, 0, count));
             session.acknowledge(RELEASE, 0, 0);
-            assertThat(group.state().failing()).isEqualTo(count < 5 ? Failing.NONE : new Failing(1, 0));
+            assertThat(group.state().failing())
+                    .isEqualTo(count < 5 ? Failing.NONE : new Failing(1, 0));
             delays.add(group.inspect(0).remainingMs());
             group.failOver();
             group.advance(delays.getLast());
         }
 
         assertThat(delays.subList(0, 4))
-                .isEqualTo(isKafka ? List.of(0L, 0L, 0L, 0L) : List.of(1_000L, 2_000L, 4_000L, 8_000L));
+                .isEqualTo(
+                        isKafka
+                                ? List.of(0L, 0L, 0L, 0L)
+                                : List.of(1_000L, 2_000L, 4_000L, 8_000L));
         assertThat(delays.subList(4, 7)).containsOnly((long) LONGEST_DELAY_MS);
         group.append(9, 1);
         assertThat(session.acquire(10)).as("alone").containsExactly(new AcquiredRange(0, 0, 8));
@@ -120,7 +124,8 @@ class ShareAttemptsTest {
         "true, FAILED, AVAILABLE, 2",
         "true, INTERRUPTED, AVAILABLE, 1"
     })
-    void onlyAWorkerThatFailsUsesAnAttempt(boolean isKafka, SessionEnd cause, RecordState state, int nextCount) {
+    void onlyAWorkerThatFailsUsesAnAttempt(
+            boolean isKafka, SessionEnd cause, RecordState state, int nextCount) {
         var session = isKafka ? group.kafkaSession() : worker;
         group.append(1, 1);
         session.acquire(1);
@@ -237,6 +242,7 @@ class ShareAttemptsTest {
 
     /// Acknowledges a record that `worker` has acquired with its first poll.
     private Acknowledgement resumed(Acknowledgement.Type type, long offset) {
-        return new Acknowledgement(PARTITION, offset, offset, type, 1, -1, "", 1, Optional.of(worker.id));
+        return new Acknowledgement(
+                PARTITION, offset, offset, type, 1, -1, "", 1, Optional.of(worker.id));
     }
 }

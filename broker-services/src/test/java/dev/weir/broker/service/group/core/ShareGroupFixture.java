@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.core;
 
-import dev.weir.broker.service.group.share.core.SessionEnd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.service.group.share.core.Acknowledgement;
@@ -9,6 +8,7 @@ import dev.weir.broker.service.group.share.core.AcquiredRange;
 import dev.weir.broker.service.group.share.core.LogVersion;
 import dev.weir.broker.service.group.share.core.ScanOutcome;
 import dev.weir.broker.service.group.share.core.ScanQuery;
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.service.group.share.core.ShareDemand;
 import dev.weir.broker.service.group.share.core.ShareEvent;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;
@@ -94,7 +94,10 @@ final class ShareGroupFixture {
 
         ShareResult.Polled poll(
                 ShareDemand demand, boolean isLast, Acknowledgement... acknowledgements) {
-            return poll(demand, isLast ? Optional.of(SessionEnd.FAILED) : Optional.empty(), acknowledgements);
+            return poll(
+                    demand,
+                    isLast ? Optional.of(SessionEnd.FAILED) : Optional.empty(),
+                    acknowledgements);
         }
 
         private ShareResult.Polled poll(

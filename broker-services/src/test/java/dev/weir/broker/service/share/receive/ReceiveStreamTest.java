@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share.receive;
 
-import dev.weir.broker.service.group.share.core.ShareSessionId;
-import dev.weir.broker.service.group.share.core.SessionEnd;
 import static dev.weir.broker.service.group.share.core.Acknowledgement.Type.ACCEPT;
 import static dev.weir.broker.service.group.share.core.Acknowledgement.Type.RENEW;
 import static dev.weir.testkit.Await.await;
@@ -22,9 +20,11 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.TestCallers;
 import dev.weir.broker.service.group.share.core.Acknowledgement;
 import dev.weir.broker.service.group.share.core.AcquiredRange;
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.service.group.share.core.ShareDemand;
 import dev.weir.broker.service.group.share.core.ShareEvent;
 import dev.weir.broker.service.group.share.core.ShareResult;
+import dev.weir.broker.service.group.share.core.ShareSessionId;
 import dev.weir.broker.service.schema.decode.DecodedData;
 import dev.weir.broker.service.schema.decode.InMemorySchemas;
 import dev.weir.broker.service.share.model.ShareService;
@@ -259,7 +259,9 @@ class ReceiveStreamTest {
                         Clock.SYSTEM,
                         15_000,
                         schemas.decoders());
-        var options = new ReceiveOptions("g", List.of("t"), maxUnacknowledged, "", 0, decodes, resumption);
+        var options =
+                new ReceiveOptions(
+                        "g", List.of("t"), maxUnacknowledged, "", 0, decodes, resumption);
         stream =
                 service.start(
                         TestCallers.ANONYMOUS,

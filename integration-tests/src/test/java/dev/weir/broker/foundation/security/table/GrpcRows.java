@@ -304,7 +304,10 @@ record GrpcRows(SecretTopicCluster cluster) {
                                 ShareGroupServiceGrpc.getDeleteShareOffsetsMethod(),
                                 "group: '" + cluster.emptyShareGroup + "' topics: '{topic}'")
                         .with(ROUTED),
-                request(ShareGroupServiceGrpc.getGiveUpRecordMethod(), active + " topic: '{topic}' offset: 1000000").with(ROUTED),
+                request(
+                                ShareGroupServiceGrpc.getGiveUpRecordMethod(),
+                                active + " topic: '{topic}' offset: 1000000")
+                        .with(ROUTED),
                 request(ShareGroupServiceGrpc.getResendDeadLettersMethod(), active).with(ROUTED));
     }
 

@@ -221,7 +221,9 @@ final class Requirements {
                 grpc("AdminService/ListLosses", "DESCRIBE cluster", "DESCRIBE topic")
                         .note("A request for all topics only counts those without `DESCRIBE`."),
                 grpc("AdminService/AcknowledgeLoss", OPERATE, "DESCRIBE topic")
-                        .note("The records that a group has missed also need `DESCRIBE` on the group."),
+                        .note(
+                                "The records that a group has missed also need `DESCRIBE` on the"
+                                        + " group."),
                 grpc("AdminService/AlterVoters", OPERATE),
                 grpc("AdminService/ReplaceVoter", OPERATE),
                 grpc("AdminService/AddVoter", OPERATE),

@@ -42,7 +42,10 @@ final class GroupLagFindings {
     ///
     /// @param lag the number of records that the group has not consumed
     private record PartitionLag(
-            TopicIdPartition partition, String name, @Nullable CommittedOffset committed, long lag) {
+            TopicIdPartition partition,
+            String name,
+            @Nullable CommittedOffset committed,
+            long lag) {
 
         String nameWithLag() {
             return name + " (" + lag + ")";

@@ -324,9 +324,9 @@ public record ShareGroupFindings(
         long copied = sum(each -> each.totals().deadLettered());
         long discarded = sum(each -> each.totals().discarded());
         return counted(
-                FindingCode.SHARE_RECORDS_GIVEN_UP,
-                copied + discarded,
-                "the group has given up %s: %d with a dead letter, and %d without"
+                        FindingCode.SHARE_RECORDS_GIVEN_UP,
+                        copied + discarded,
+                        "the group has given up %s: %d with a dead letter, and %d without"
                                 .formatted(
                                         DisplayText.records(copied + discarded), copied, discarded))
                 .map(

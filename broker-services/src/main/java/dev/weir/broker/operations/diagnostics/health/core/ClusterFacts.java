@@ -73,8 +73,8 @@ public record ClusterFacts(
                 .toList();
     }
 
-    /// Returns one report for each group, sorted by name. Two coordinators can report the same group
-    /// during a coordinator change.
+    /// Returns one report for each group, sorted by name. Two coordinators can report the same
+    /// group during a coordinator change.
     Collection<NodeReport.GroupReport> groupReports() {
         var reports = new TreeMap<String, NodeReport.GroupReport>();
         for (var node : clusterStatus.nodes().values()) {

@@ -101,7 +101,8 @@ final class RetentionFindings {
                         .thenComparing(SkippedRecords::partition));
         skippedRecords += records(skips);
         visibleSkips.addAll(visible(skips));
-        var isConsumed = skips.stream().collect(Collectors.partitioningBy(each -> isConsumed(each, report)));
+        var isConsumed =
+                skips.stream().collect(Collectors.partitioningBy(each -> isConsumed(each, report)));
         var consumed = isConsumed.getOrDefault(true, List.of());
         if (!consumed.isEmpty()) {
             findings.add(skipFinding(group, visible(consumed)));
@@ -208,7 +209,8 @@ final class RetentionFindings {
             findings.add(
                     names.isEmpty()
                             ? finding.withheld("A share group will soon lose unfinished records")
-                            : finding.withCommand(DisplayText.command("weir explain group", group)));
+                            : finding.withCommand(
+                                    DisplayText.command("weir explain group", group)));
         } else if (!names.isEmpty()) {
             expiryNotices.add(
                     new ClusterNotice(
@@ -244,7 +246,8 @@ final class RetentionFindings {
         return led == null ? 0 : led.startOffset();
     }
 
-    private Optional<SkippedRecords> skipped(String group, TopicIdPartition id, SkippedRange range) {
+    private Optional<SkippedRecords> skipped(
+            String group, TopicIdPartition id, SkippedRange range) {
         return range.isEmpty()
                 ? Optional.empty()
                 : topicName(id).map(topic -> new SkippedRecords(group, topic, id, range));
@@ -270,11 +273,14 @@ final class RetentionFindings {
         return "up to "
                 + DisplayText.records(records(skips))
                 + ": "
-                + DisplayText.abbreviatedList(skips.stream().map(SkippedRecords::describe).toList());
+                + DisplayText.abbreviatedList(
+                        skips.stream().map(SkippedRecords::describe).toList());
     }
 
     private static String acknowledgeCommand(String group) {
-        return "weir cluster acknowledge-loss " + DisplayText.option("--group", group) + " --dry-run";
+        return "weir cluster acknowledge-loss "
+                + DisplayText.option("--group", group)
+                + " --dry-run";
     }
 
     private static Stream<ClusterNotice> limited(List<ClusterNotice> notices, String condition) {

@@ -59,7 +59,9 @@ final class ShareProblemFindings {
                 var first = failing.getFirst();
                 long offset = first.position.failing().firstOffset();
                 long count = sum(failing, each -> each.failing().count());
-                title += ": %s, first offset %d of %s".formatted(DisplayText.count(count), offset, first.name());
+                title +=
+                        ": %s, first offset %d of %s"
+                                .formatted(DisplayText.count(count), offset, first.name());
                 detail +=
                         " To give up the first, run: "
                                 + ShareGroupFindings.giveUpCommand(
@@ -73,7 +75,8 @@ final class ShareProblemFindings {
                 title +=
                         ": %s in total, of %s"
                                 .formatted(
-                                        DisplayText.count(count), DisplayText.abbreviatedList(names));
+                                        DisplayText.count(count),
+                                        DisplayText.abbreviatedList(names));
             }
         }
         var finding = ClusterFinding.degraded(problem.code(), Subject.group(group), title, detail);

@@ -28,7 +28,10 @@ public record AbandonedDeliveries(
 
     /// Adds the current delivery of a record, and assumes that its earlier ones were abandoned too.
     AbandonedDeliveries with(UnfinishedRecord record) {
-        int deliveries = saturatedSum(record.deliveryCount, record.returns + RefusalCounts.total(record.refusals));
+        int deliveries =
+                saturatedSum(
+                        record.deliveryCount,
+                        record.returns + RefusalCounts.total(record.refusals));
         return new AbandonedDeliveries(
                 Math.max(endOffset, record.offset + 1),
                 ambiguousEndOffset,

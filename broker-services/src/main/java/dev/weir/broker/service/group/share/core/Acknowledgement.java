@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.share.core;
 
-import java.util.Optional;
 import dev.weir.common.TopicIdPartition;
+
+import java.util.Optional;
 
 /// A session's decision about consecutive records that it has acquired.
 ///
@@ -56,7 +57,16 @@ public record Acknowledgement(
             int delayMs,
             String reason,
             long pollSequence) {
-        this(partition, firstOffset, lastOffset, type, deliveryCount, delayMs, reason, pollSequence, Optional.empty());
+        this(
+                partition,
+                firstOffset,
+                lastOffset,
+                type,
+                deliveryCount,
+                delayMs,
+                reason,
+                pollSequence,
+                Optional.empty());
     }
 
     /// Creates an acknowledgement that names no poll.

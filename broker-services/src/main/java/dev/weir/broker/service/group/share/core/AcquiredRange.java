@@ -6,7 +6,8 @@ package dev.weir.broker.service.group.share.core;
 /// @param lastOffset inclusive
 /// @param deliveryCount 1 for the first delivery
 /// @param isUndecided see [ScanOutcome.Run]
-public record AcquiredRange(long firstOffset, long lastOffset, int deliveryCount, boolean isUndecided) {
+public record AcquiredRange(
+        long firstOffset, long lastOffset, int deliveryCount, boolean isUndecided) {
 
     /// Creates a range of records that match the group's filter, if it has one.
     public AcquiredRange(long firstOffset, long lastOffset, int deliveryCount) {

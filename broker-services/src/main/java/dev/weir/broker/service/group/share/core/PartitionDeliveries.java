@@ -88,7 +88,10 @@ final class PartitionDeliveries {
         var offsets =
                 records.byOffset.values().stream()
                         .filter(record -> record.state != RecordState.ARCHIVING)
-                        .filter(record -> context.config.isFailingAfter(record.failures(), record.returns))
+                        .filter(
+                                record ->
+                                        context.config.isFailingAfter(
+                                                record.failures(), record.returns))
                         .mapToLong(record -> record.offset)
                         .summaryStatistics();
         return offsets.getCount() == 0
@@ -108,7 +111,8 @@ final class PartitionDeliveries {
         var locks = new HashMap<Status.Acquired, RecordLock>();
         for (var range : page.ranges()) {
             var run = range.run();
-            boolean isIsolated = context.config.isIsolatedAfter(range.deliveryCount() - 1, range.returns());
+            boolean isIsolated =
+                    context.config.isIsolatedAfter(range.deliveryCount() - 1, range.returns());
             Function<Status.Acquired, RecordLock> newLock =
                     status ->
                             new RecordLock(

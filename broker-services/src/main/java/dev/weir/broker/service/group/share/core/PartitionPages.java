@@ -114,6 +114,7 @@ final class PartitionPages {
                         records.getLast().endsBatch,
                         hashes,
                         first.isUndecided);
-        return new ShareRecord.Range(run, first.deliveryCount, first.returns, first.refusals, first.status);
+        return new ShareRecord.Range(
+                run, first.deliveryCount, first.returns, first.refusals, first.status);
     }
 }

@@ -183,14 +183,20 @@ final class PollProcessor {
         var first = records.getFirst();
         long lastOffset = first.offset - 1;
         for (var record : records) {
-            if (record.offset != lastOffset + 1 || record.deliveryCount != first.deliveryCount || record.isUndecided != first.isUndecided) {
-                ranges.add(new AcquiredRange(first.offset, lastOffset, first.deliveryCount, first.isUndecided));
+            if (record.offset != lastOffset + 1
+                    || record.deliveryCount != first.deliveryCount
+                    || record.isUndecided != first.isUndecided) {
+                ranges.add(
+                        new AcquiredRange(
+                                first.offset, lastOffset, first.deliveryCount, first.isUndecided));
                 first = record;
             }
             lastOffset = record.offset;
             sizeBytes += record.sizeBytes;
         }
-        ranges.add(new AcquiredRange(first.offset, lastOffset, first.deliveryCount, first.isUndecided));
+        ranges.add(
+                new AcquiredRange(
+                        first.offset, lastOffset, first.deliveryCount, first.isUndecided));
         return new ShareResult.Acquisition(
                 partition.id,
                 partition.validatedEpoch(),

@@ -15,8 +15,7 @@ import java.util.TreeSet;
 final class RecordLock {
 
     static final Comparator<RecordLock> BY_SEQUENCE =
-            Comparator.comparingLong(RecordLock::sequence)
-                    .thenComparingLong(lock -> lock.timer.id);
+            Comparator.comparingLong(RecordLock::sequence).thenComparingLong(lock -> lock.timer.id);
 
     final PartitionDeliveries partition;
 

@@ -62,7 +62,12 @@ public sealed interface ScanOutcome {
             boolean isUndecided) {
 
         /// Creates a run of records that match the group's filter, if it has one.
-        public Run(long firstOffset, int count, int recordBytes, boolean endsBatch, List<Long> keyHashes) {
+        public Run(
+                long firstOffset,
+                int count,
+                int recordBytes,
+                boolean endsBatch,
+                List<Long> keyHashes) {
             this(firstOffset, count, recordBytes, endsBatch, keyHashes, false);
         }
     }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.share.core;
 
-import java.util.UUID;
 import dev.weir.common.RecoveredLeaderEpochs;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.RecoveryAcknowledgement;
@@ -10,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.UUID;
 
 /// The state that all parts of one share group use: its settings, its timers and its coordinator.
 ///

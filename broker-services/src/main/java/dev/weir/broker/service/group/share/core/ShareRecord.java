@@ -175,7 +175,8 @@ public sealed interface ShareRecord {
     ///
     /// @param returns the deliveries that have ended without using an attempt; at most 127
     /// @param refusals see [RefusalCounts]
-    record Range(ScanOutcome.Run run, int deliveryCount, int returns, int refusals, Status status) {}
+    record Range(
+            ScanOutcome.Run run, int deliveryCount, int returns, int refusals, Status status) {}
 
     /// The stored state of an unfinished record.
     sealed interface Status {

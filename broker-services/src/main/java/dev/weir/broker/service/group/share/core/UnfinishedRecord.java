@@ -66,11 +66,12 @@ final class UnfinishedRecord {
 
     /// Creates the record at an index of a run.
     static UnfinishedRecord of(ScanOutcome.Run run, int index) {
-        var record = new UnfinishedRecord(
-                run.firstOffset() + index,
-                run.keyHashes().isEmpty() ? 0 : run.keyHashes().get(index),
-                run.recordBytes(),
-                run.endsBatch() && index == run.count() - 1);
+        var record =
+                new UnfinishedRecord(
+                        run.firstOffset() + index,
+                        run.keyHashes().isEmpty() ? 0 : run.keyHashes().get(index),
+                        run.recordBytes(),
+                        run.endsBatch() && index == run.count() - 1);
         record.isUndecided = run.isUndecided();
         return record;
     }

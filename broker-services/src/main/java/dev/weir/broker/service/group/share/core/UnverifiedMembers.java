@@ -126,7 +126,8 @@ final class UnverifiedMembers {
 
     /// Returns how many acknowledgements of an offset can be meant for lost records.
     private int maxLateAcknowledgements(long offset) {
-        int highest = Math.clamp(context.config.ordinaryAttempts(), MAX_HELD_COPIES, RefusalCounts.MAX);
+        int highest =
+                Math.clamp(context.config.ordinaryAttempts(), MAX_HELD_COPIES, RefusalCounts.MAX);
         return mayLackLostDeliveries(offset)
                 ? highest
                 : Math.min(highest, abandoned.maxLateAcknowledgements(offset));

@@ -173,7 +173,11 @@ final class ClusterFactsBuilder {
 
     /// Adds a share group whose oldest unfinished record is at offset 0, and is `lagMs` old.
     void shareGroup(
-            String name, int members, long lagMs, ShareProgress.Position position, String... codes) {
+            String name,
+            int members,
+            long lagMs,
+            ShareProgress.Position position,
+            String... codes) {
         recordTimes.put(new RecordPosition(PARTITION, 0), NOW_MS - lagMs);
         var state = members == 0 ? GroupSummary.State.EMPTY : GroupSummary.State.STABLE;
         groups.add(
@@ -184,7 +188,8 @@ final class ClusterFactsBuilder {
                         new TreeSet<>(),
                         Map.of(),
                         0,
-                        Optional.of(new ShareProgress(Map.of(PARTITION, position), List.of(codes)))));
+                        Optional.of(
+                                new ShareProgress(Map.of(PARTITION, position), List.of(codes)))));
     }
 
     void configureTopic(String key, String value) {

@@ -2,6 +2,7 @@
 package dev.weir.broker.operations.diagnostics.health.core;
 
 import static dev.weir.broker.operations.diagnostics.health.core.ClusterFactsBuilder.PARTITION;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.problem.core.HealthCode;
