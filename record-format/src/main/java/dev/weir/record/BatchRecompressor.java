@@ -99,7 +99,7 @@ public record BatchRecompressor(Compression target, int level, int maxBatchBytes
                 at = window.ensure(window.end(), CHUNK_BYTES);
             }
             return true;
-        } catch (RecordFormatException _) {
+        } catch (RecordFormatException ignored) {
             return false;
         }
     }
