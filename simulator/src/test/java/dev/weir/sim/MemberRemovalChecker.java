@@ -110,6 +110,8 @@ final class MemberRemovalChecker {
             case GroupEvent.Acknowledged _,
                     GroupEvent.Committed _,
                     GroupEvent.AlterOffsets _,
+                    GroupEvent.RecordsSkipped _,
+                    GroupEvent.AcknowledgeSkipped _,
                     GroupEvent.DescribeGroup _,
                     GroupEvent.DeleteGroup _,
                     GroupEvent.Share _,

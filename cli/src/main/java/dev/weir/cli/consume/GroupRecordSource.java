@@ -145,7 +145,8 @@ final class GroupRecordSource implements ConsumeRecordSource {
                     DisplayText.command(
                             "weir group reset-offsets", group, removed.get().resetOptions());
             return new CommandFailedException(
-                    removed.get().toException(e, "run: " + command).getMessage(), e);
+                    String.valueOf(removed.get().toException(e, "run: " + command).getMessage()),
+                    e);
         }
         var options = "--topic=" + partitions.getFirst().topic() + ":PARTITION --to-earliest";
         return new CommandFailedException(

@@ -100,7 +100,7 @@ final class UnfinishedRecords {
 
     /// Returns the heap usage beyond the partition's own.
     long heapBytes() {
-        long activeCount = size() - pendingCount() - ShareSizes.RESERVED_RECORDS;
+        long activeCount = (long) size() - pendingCount() - ShareSizes.RESERVED_RECORDS;
         return Math.max(0, pendingBytes() + activeCount * recordBytes()) + lockAndReasonBytes;
     }
 
