@@ -2,6 +2,7 @@
 package dev.weir.client;
 
 import dev.weir.api.v1.DescribeShareGroupResponse;
+import dev.weir.api.v1.GiveUpRecordResponse;
 import dev.weir.api.v1.ListShareGroupsResponse;
 import dev.weir.api.v1.ResendDeadLettersResponse;
 
@@ -35,9 +36,7 @@ public interface ShareGroupAdmin {
     /// Treats an unfinished record as rejected, even if a worker holds it. It becomes a dead
     /// letter, or is discarded if the group has no dead-letter topic. Throws `INVALID_RECORD_STATE`
     /// if the group has not reached the record.
-    ///
-    /// @return false if the record was already finished or given up
-    boolean giveUp(String group, TopicPartition partition, long offset);
+    GiveUpRecordResponse giveUp(String group, TopicPartition partition, long offset);
 
     /// Appends dead letters that have not been resent yet to their source partitions, at least
     /// once. Every group that reads those partitions receives them. Repeat the call until the

@@ -237,6 +237,7 @@ class FromKafkaDocTest {
 
     private static String text(Object value) {
         return switch (value) {
+            case null -> "None";
             case Duration time -> time.toMillis() + " ms";
             case StartPosition start -> start.getClass().getSimpleName().toLowerCase(Locale.ROOT);
             case Enum<?> word -> word.name().toLowerCase(Locale.ROOT);

@@ -29,7 +29,7 @@ class ArchitectureTest {
                         "org.jspecify.annotations",
                         "com.google.errorprone.annotations.concurrent",
                         "org.xerial.snappy",
-                        "net.jpountz.lz4",
+                        "net.jpountz..",
                         "com.github.luben.zstd")
                 .because(
                         "the client, the log and replication share this format, so it must not"
@@ -44,7 +44,7 @@ class ArchitectureTest {
                 .haveNameNotMatching(".*\\.(Codecs|SnappyFraming)(\\$.*)?")
                 .should()
                 .dependOnClassesThat()
-                .resideInAnyPackage("org.xerial.snappy", "net.jpountz.lz4", "com.github.luben.zstd")
+                .resideInAnyPackage("org.xerial.snappy", "net.jpountz..", "com.github.luben.zstd")
                 .check(CLASSES);
     }
 

@@ -181,6 +181,8 @@ record UpgradeStatus(int featureLevel, List<Node> nodes, Binary binary) {
             case FeatureLevels.SHARE_GROUPS_LEVEL -> "share groups";
             case FeatureLevels.SCHEMA_REGISTRY_LEVEL -> "the schema registry and schema validation";
             case FeatureLevels.TIERED_STORAGE_LEVEL -> "tiered storage";
+            case FeatureLevels.LEVEL_14 ->
+                    "acknowledging missed records, and keeping replicas that were placed by hand";
             default -> "the features that the changelog lists for it";
         };
     }

@@ -31,7 +31,7 @@ final class QueueGiveUpCommand extends AbstractQueueCommand {
     @Override
     protected void run(WeirClient client) {
         var id = new TopicPartition(topic, partition);
-        boolean isGivenUp = client.admin().shareGroups().giveUp(group(), id, offset);
+        boolean isGivenUp = client.admin().shareGroups().giveUp(group(), id, offset).getGivenUp();
         if (isJsonOutput()) {
             out().println(JsonBuilder.object().put("givenUp", isGivenUp));
         } else {

@@ -146,20 +146,20 @@ class RecordCommandsTest {
 
     @Test
     void groupStopsAtRemovedRecordsWithAdviceForOnePartition() throws IOException {
-        createTopic("gone", 2);
-        produce("gone", "1\n2\n3\n", "--partition", "1");
-        var partition = new TopicPartition("gone", 1);
+        createTopic("trimmed-group", 2);
+        produce("trimmed-group", "1\n2\n3\n", "--partition", "1");
+        var partition = new TopicPartition("trimmed-group", 1);
         client.admin().resetOffsets("a b", List.of(partition), StartPosition.at(1), false);
         client.admin().deleteRecords(Map.of(partition, StartPosition.LATEST));
-        var reset = "--topic=gone:1 --to-earliest";
+        var reset = "--topic=trimmed-group:1 --to-earliest";
 
-        assertThat(run("consume", "gone", "--group", "a b", "--until-end")).isEqualTo(1);
+        assertThat(run("consume", "trimmed-group", "--group", "a b", "--until-end")).isEqualTo(1);
 
         assertThat(err.toString())
                 .contains("offsets 1 to 2", "weir group reset-offsets 'a b' " + reset);
         assertThat(run("group", "reset-offsets", "a b", reset.split(" ")[0], "--to-earliest"))
                 .isZero();
-        assertThat(run("consume", "gone", "--group", "a b", "--until-end")).isZero();
+        assertThat(run("consume", "trimmed-group", "--group", "a b", "--until-end")).isZero();
     }
 
     @Test

@@ -3,7 +3,8 @@ package dev.weir.cli.backup.core;
 
 import org.jspecify.annotations.Nullable;
 
-/// What the last run may have left out of a backup, without knowing the partitions or offsets.
+/// The data that the last run may have left out of a backup, without knowing the partitions or
+/// offsets.
 ///
 /// @param hidden why ACLs may have hidden selected topics or groups from the run; otherwise null
 /// @param maySplitTransactions whether the backup may have some records of a committed transaction,

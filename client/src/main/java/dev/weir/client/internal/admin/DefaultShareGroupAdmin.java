@@ -5,6 +5,7 @@ import dev.weir.api.v1.DeleteShareOffsetsRequest;
 import dev.weir.api.v1.DescribeShareGroupRequest;
 import dev.weir.api.v1.DescribeShareGroupResponse;
 import dev.weir.api.v1.GiveUpRecordRequest;
+import dev.weir.api.v1.GiveUpRecordResponse;
 import dev.weir.api.v1.ListShareGroupsRequest;
 import dev.weir.api.v1.ListShareGroupsResponse;
 import dev.weir.api.v1.ResendDeadLettersRequest;
@@ -78,7 +79,7 @@ record DefaultShareGroupAdmin(RetryingRpcClient rpc) implements ShareGroupAdmin 
     }
 
     @Override
-    public boolean giveUp(String group, TopicPartition partition, long offset) {
+    public GiveUpRecordResponse giveUp(String group, TopicPartition partition, long offset) {
         var request =
                 GiveUpRecordRequest.newBuilder()
                         .setGroup(group)
@@ -87,8 +88,7 @@ record DefaultShareGroupAdmin(RetryingRpcClient rpc) implements ShareGroupAdmin 
                         .setOffset(offset)
                         .build();
         return rpc.mutateIdempotently(
-                        ShareGroupServiceGrpc::newBlockingStub, stub -> stub.giveUpRecord(request))
-                .getGivenUp();
+                ShareGroupServiceGrpc::newBlockingStub, stub -> stub.giveUpRecord(request));
     }
 
     @Override

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.fetch.filter;
 
-/// What a consumer group or share group does with a record under its filter. A group never returns
-/// to a record that it skips, so it skips only those that are known not to match.
+/// The action that a consumer group or share group takes for a record under its filter. A group
+/// never returns to a record that it skips, so it skips only those that are known not to match.
 public enum GroupDecision {
     /// The record does not match, or merely lacks a field that the filter needs.
     SKIP,

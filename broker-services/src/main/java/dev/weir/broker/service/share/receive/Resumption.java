@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/// What a worker brings from its earlier streams to a new one. The worker stores it as opaque
-/// tokens, so any node can resume its deliveries. Immutable.
+/// The deliveries that a worker brings from its earlier streams to a new one. It stores them as
+/// opaque tokens, so any node can resume its deliveries. Immutable.
 ///
 /// Tokens are not secret. A user who may receive the group's records could also forge them, and
 /// gains only the right to acknowledge records that it could have acquired itself.

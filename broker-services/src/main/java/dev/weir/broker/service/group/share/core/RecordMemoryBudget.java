@@ -16,7 +16,7 @@ import java.util.List;
 /// Amounts are in bytes. Not thread-safe, except for [#usedBytes].
 public final class RecordMemoryBudget {
 
-    /// What pending records leave of a budget that is neither very small nor large.
+    /// The part that pending records leave of a budget that is neither very small nor large.
     private static final long WORKING_BYTES = 3_500_000;
 
     private final FairShareWithExcess shares;
