@@ -69,10 +69,36 @@ class ShareAttemptsTest {
                                 : List.of(1_000L, 2_000L, 4_000L, 8_000L));
         assertThat(delays.subList(4, 7)).containsOnly((long) LONGEST_DELAY_MS);
         group.append(9, 1);
+        group.failOver();
         assertThat(session.acquire(10)).as("alone").containsExactly(new AcquiredRange(0, 0, 8));
         session.acknowledge(ACCEPT, 0, 0);
         assertThat(group.state().failing()).isEqualTo(Failing.NONE);
         assertThat(group.state().totals().discarded()).isZero();
+    }
+
+    /// Each attempt takes a minute, so a failing record is always due.
+    @Test
+    void failingRecordsStarveNeitherOtherRecordsNorEachOther() {
+        group.configure("share.record.lock.duration.ms", 120_000);
+        group.append(20, 1);
+        for (int i = 0; i < 5 * 20; i++) {
+            group.advance(LONGEST_DELAY_MS * (i % 20 == 0 ? 1 : 0));
+            long offset = worker.acquire(1).getFirst().firstOffset();
+            worker.acknowledge(RELEASE, offset, offset);
+        }
+        group.advance(LONGEST_DELAY_MS);
+        assertThat(group.state().failing()).isEqualTo(new Failing(20, 0));
+        group.append(20, 1);
+
+        var delivered = new ArrayList<Long>();
+        for (int i = 0; i < 40; i++) {
+            long offset = worker.acquire(1).getFirst().firstOffset();
+            delivered.add(offset);
+            group.advance(60_000);
+            worker.acknowledge(offset < 20 ? RELEASE : ACCEPT, offset, offset);
+        }
+
+        assertThat(delivered).doesNotHaveDuplicates();
     }
 
     @Test

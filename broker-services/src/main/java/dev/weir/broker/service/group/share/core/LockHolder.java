@@ -21,6 +21,9 @@ final class LockHolder {
     /// Null for a gRPC session, and until a poll or a stored lock has named the member.
     MemberVerifications.@Nullable Proofs proofs;
 
+    /// Whether the last record that the session acquired was one that is delivered alone.
+    boolean tookIsolatedRecordLast;
+
     private final NavigableSet<RecordLock> locks = new TreeSet<>(RecordLock.BY_SEQUENCE);
     private int isolatedLocks;
     private long lastSequence;

@@ -146,10 +146,20 @@ final class PartitionDeliveries {
                 : !records.isolated.isEmpty() && !holder.holdsIsolatedRecord();
     }
 
+    /// Returns whether the session can acquire records that are delivered together.
+    boolean hasOrdinaryRecordFor(LockHolder holder) {
+        var repeated = unverified.recordToRepeat(holder);
+        return repeated != null
+                ? !Objects.requireNonNull(repeated.lock).isIsolated
+                : !records.ordinary.isEmpty();
+    }
+
     /// Locks the lowest available records that the allowance covers, or a single isolated one.
     List<UnfinishedRecord> acquire(
-            LockHolder holder, Status.Acquired status, PollAllowance allowance) {
-        boolean isIsolated = hasIsolatedRecordFor(holder);
+            LockHolder holder,
+            Status.Acquired status,
+            PollAllowance allowance,
+            boolean isIsolated) {
         var repeated = unverified.recordToRepeat(holder);
         if (repeated != null) {
             var selected =

@@ -148,28 +148,35 @@ final class PollProcessor {
     }
 
     private List<ShareResult.Acquisition> acquire(LockHolder holder, ShareEvent.Poll poll) {
-        // Isolated records come first, then the partition that has waited longest. Unlike a common
-        // cursor, this is also fair if the sessions ask for different partitions.
-        var order =
-                Comparator.comparing(
-                                (SharePartition each) ->
-                                        !each.deliveries.hasIsolatedRecordFor(holder))
-                        .thenComparingLong(each -> each.lastAcquisition);
-        var candidates =
+        var ready =
                 topics.want(poll.demand(), holder.id.isKafka()).stream()
                         .filter(each -> each.hasRecordFor(holder))
-                        .sorted(order)
+                        // Unlike a common cursor, this is also fair if the sessions ask for
+                        // different partitions.
+                        .sorted(Comparator.comparingLong(each -> each.lastAcquisition))
                         .toList();
+        var isolated =
+                ready.stream()
+                        .filter(each -> each.deliveries.hasIsolatedRecordFor(holder))
+                        .toList();
+        var ordinary =
+                ready.stream()
+                        .filter(each -> each.deliveries.hasOrdinaryRecordFor(holder))
+                        .toList();
+        // The two kinds alternate, or records that keep failing could occupy all workers.
+        boolean isIsolated =
+                !isolated.isEmpty() && (ordinary.isEmpty() || !holder.tookIsolatedRecordLast);
         var status = new Status.Acquired(holder.id, poll.memberId(), poll.sequence());
         var allowance = new PollAllowance(poll.demand());
         var acquired = new ArrayList<ShareResult.Acquisition>();
-        for (var partition : candidates) {
+        for (var partition : isIsolated ? isolated : ordinary) {
             if (allowance.isUsedUp()) {
                 break;
             }
-            var records = partition.deliveries.acquire(holder, status, allowance);
+            var records = partition.deliveries.acquire(holder, status, allowance, isIsolated);
             if (!records.isEmpty()) {
                 partition.lastAcquisition = ++acquisitionCount;
+                holder.tookIsolatedRecordLast = isIsolated;
                 acquired.add(toAcquisition(partition, records, poll.sequence()));
             }
         }

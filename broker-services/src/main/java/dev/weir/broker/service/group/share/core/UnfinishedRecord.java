@@ -49,7 +49,7 @@ final class UnfinishedRecord {
     /// Present while the record is acquired.
     @Nullable RecordLock lock;
 
-    /// The monotonic time at which the delay of a delayed record ends.
+    /// The monotonic time at which a delayed record becomes available, or an available one did.
     long dueMs;
 
     UnfinishedRecord(long offset, long keyHash, int sizeBytes, boolean endsBatch) {

@@ -39,8 +39,9 @@ final class UnfinishedRecords {
     /// The available records that may be delivered together.
     final NavigableSet<UnfinishedRecord> ordinary = new TreeSet<>(UnfinishedRecord.BY_OFFSET);
 
-    /// The available records that are delivered alone; see [ShareGroupConfig#isIsolatedAfter].
-    final NavigableSet<UnfinishedRecord> isolated = new TreeSet<>(UnfinishedRecord.BY_OFFSET);
+    /// The available records that are delivered alone; see [ShareGroupConfig#isIsolatedAfter]. The
+    /// one that has waited longest is first, because lower offsets can return without end.
+    final NavigableSet<UnfinishedRecord> isolated = new TreeSet<>(BY_DUE_TIME);
 
     /// Empty unless the partition is ordered.
     private final NavigableSet<UnfinishedRecord> byKey = new TreeSet<>(BY_KEY);
@@ -214,6 +215,7 @@ final class UnfinishedRecords {
         } else {
             changeState(record, RecordState.AVAILABLE, UnfinishedRecord.WAITING);
             boolean isAlone = context.config.isIsolatedAfter(record.deliveryCount, record.returns);
+            record.dueMs = context.nowMs();
             (isAlone ? isolated : ordinary).add(record);
         }
     }
