@@ -6,6 +6,7 @@ import dev.weir.client.ConnectionConfig;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.ConsumerRebalanceListener;
 import dev.weir.client.ConsumerRecord;
+import dev.weir.client.Producer;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.ReaderConfig;
@@ -20,20 +21,24 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /// Adapts Weir's Java client to [WorkloadClient].
 ///
 /// @param rack the rack of its readers; empty to read from leaders
-record WeirWorkloadClient(WeirClient client, Compression compression, String rack)
+/// @param producers those that it has created; thread-safe
+record WeirWorkloadClient(
+        WeirClient client, Compression compression, String rack, List<Producer> producers)
         implements WorkloadClient {
 
     static WeirWorkloadClient connect(ConnectionConfig connection, Compression compression) {
-        return new WeirWorkloadClient(WeirClient.connect(connection), compression, "");
+        return new WeirWorkloadClient(
+                WeirClient.connect(connection), compression, "", new CopyOnWriteArrayList<>());
     }
 
     /// Returns a client that shares this one's connections.
     WeirWorkloadClient inRack(String newRack) {
-        return new WeirWorkloadClient(client, compression, newRack);
+        return new WeirWorkloadClient(client, compression, newRack, producers);
     }
 
     @Override
@@ -44,6 +49,7 @@ record WeirWorkloadClient(WeirClient client, Compression compression, String rac
                                 .withCompression(compression)
                                 .withMaxBlock(deliveryTimeout)
                                 .withDeliveryTimeout(deliveryTimeout));
+        producers.add(producer);
         return new Writer() {
             @Override
             public void send(WorkloadRecorder.PendingRecord record) {
@@ -160,6 +166,8 @@ record WeirWorkloadClient(WeirClient client, Compression compression, String rac
 
     @Override
     public void close() {
+        // The history has the outcome of every record, and the cluster may have stopped.
+        producers.forEach(producer -> producer.close(Duration.ZERO));
         client.close();
     }
 }

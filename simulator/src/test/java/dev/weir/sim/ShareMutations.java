@@ -43,14 +43,14 @@ final class ShareMutations {
                                     "PartitionDeliveries",
                                     "|| !acknowledgement.matches(lock.status, holder.id)",
                                     "")
-                            .withLikelySeed(46),
+                            .withLikelySeed(16),
                     inShare(
                                     "confirms a renewal without a commit",
                                     "ACK",
                                     "PollProcessor",
                                     "context.host.confirmLeadership();",
                                     "")
-                            .withLikelySeed(81),
+                            .withLikelySeed(164),
                     inShare(
                             "does not block a key during a retry delay",
                             "ORDER",
@@ -64,28 +64,28 @@ final class ShareMutations {
                                     "SharePartition",
                                     "outcome.copied().forEach(",
                                     "outcome.task().letters().stream().map(ShareTask.DeadLetter::offset).forEach(")
-                            .withLikelySeed(1),
+                            .withLikelySeed(5),
                     inShare(
                                     "writes the header before the pages",
                                     "LOST ORDER",
                                     "SharePartition",
                                     "pages.write(records); writeHeader();",
                                     "writeHeader(); pages.write(records);")
-                            .withLikelySeed(2),
+                            .withLikelySeed(8),
                     inShare(
                                     "skips the records that do not fit a limit",
                                     "LOST ORDER",
                                     "SharePartition",
                                     "return run.firstOffset() + i;",
                                     "return summary.nextOffset();")
-                            .withLikelySeed(7),
+                            .withLikelySeed(2),
                     inShare(
                                     "counts a lost response as a delivery",
                                     "COUNT DEAD",
                                     "PollProcessor",
                                     "holder.undoLocksAfter(poll.receivedSequence());",
                                     "")
-                            .withLikelySeed(1),
+                            .withLikelySeed(4),
                     inShare(
                                     "forgets retry delays in a failover",
                                     "DELAY",
@@ -119,13 +119,13 @@ final class ShareMutations {
                             "Math.max(1, deliveryLimit - 2)"),
                     inShare(
                             "uses an attempt when a worker stops in order",
-                            "ATTEMPT DEAD LOST",
+                            "ATTEMPT DEAD LOST ORDER",
                             "LockHolder",
                             "case STOPPED -> locks().forEach(RecordLock::returnRecords);",
                             "case STOPPED -> locks().forEach(RecordLock::endUnacknowledged);"),
                     inShare(
                             "uses an attempt when a lock expires after its node has failed",
-                            "ATTEMPT DEAD LOST",
+                            "ATTEMPT DEAD LOST ORDER",
                             "RecordLock",
                             "holder.isInterrupted() ||"
                                     + " !context.isUnfenced(holder.id.incarnation())",
@@ -156,18 +156,18 @@ final class ShareMutations {
                             ""),
                     inShare(
                                     "compares only the last leader epoch",
-                                    "LOST ORDER OFFSET",
+                                    "LOST ORDER OFFSET COUNT",
                                     "LogVersion",
                                     "end.leaderEpoch() == own.leaderEpoch()",
                                     "true")
-                            .withLikelySeed(3),
+                            .withLikelySeed(1),
                     inShare(
                                     "ignores where a common epoch ended in the log that was read",
-                                    "LOST ORDER OFFSET",
+                                    "LOST ORDER OFFSET COUNT",
                                     "LogVersion",
                                     "Math.min(ownEndOffset, end.endOffset())",
                                     "end.endOffset()")
-                            .withLikelySeed(3),
+                            .withLikelySeed(1),
                     inShare(
                             "forgets the leader epochs in a failover",
                             "LOST ORDER OFFSET",
@@ -180,7 +180,7 @@ final class ShareMutations {
                                     "UnverifiedMembers",
                                     "abandoned = abandoned.afterLoss();",
                                     "")
-                            .withLikelySeed(129),
+                            .withLikelySeed(27),
                     inShare(
                                     "applies an unverified member's first acknowledgement",
                                     "REPLACED",
@@ -188,28 +188,28 @@ final class ShareMutations {
                                     "acknowledged.stream().allMatch(record -> isConfirmed(record,"
                                             + " type))",
                                     "true")
-                            .withLikelySeed(3),
+                            .withLikelySeed(20),
                     inShare(
                                     "forgets unverified members in a failover",
                                     "REPLACED",
                                     "UnverifiedMembers",
                                     "abandoned = header.abandoned();",
                                     "abandoned = AbandonedDeliveries.UNTRACKED.trackedFrom(0);")
-                            .withLikelySeed(129),
+                            .withLikelySeed(27),
                     inShare(
                                     "trusts the bounds of a group that was deleted",
                                     "REPLACED",
                                     "UnverifiedMembers",
                                     "offset < abandoned.untrackedEndOffset()",
                                     "false")
-                            .withLikelySeed(10),
+                            .withLikelySeed(28),
                     inShare(
                                     "trusts the bounds in a truncated offsets log",
                                     "REPLACED",
                                     "ShareContext",
                                     "hasUnacknowledgedLoss(host.statePartition())",
                                     "false")
-                            .withLikelySeed(386),
+                            .withLikelySeed(177),
                     inShare(
                                     "assumes that a consumer holds a forgotten delivery only once",
                                     "REPLACED",
