@@ -209,7 +209,9 @@ public final class BackupCreator {
                         selection.topics().stream()
                                 .map(each -> markIfBeingRestored(each, groups))
                                 .toList(),
-                        groupConfigs,
+                        options.filter().included().isEmpty()
+                                ? groupConfigs
+                                : configsOfReaders(selection.topics(), groupConfigs, previous),
                         security,
                         selection.held(),
                         position,
@@ -520,6 +522,21 @@ public final class BackupCreator {
                                         .isOversized(sizes.getOrDefault(i, Long.MAX_VALUE)))
                 .boxed()
                 .collect(Collectors.toSet());
+    }
+
+    /// Updates only the settings of the groups that read the backup's topics. Restoring a backup of
+    /// some topics would otherwise reset the settings of every group in the cluster.
+    private static Map<String, Map<String, String>> configsOfReaders(
+            List<TopicBackup> topics,
+            Map<String, Map<String, String>> current,
+            BackupManifest previous) {
+        var configs = new TreeMap<>(previous.groupConfigs());
+        for (var topic : topics) {
+            topic.groups()
+                    .keySet()
+                    .forEach(group -> configs.compute(group, (_, _) -> current.get(group)));
+        }
+        return configs;
     }
 
     private Map<String, Map<String, String>> readGroupConfigs() {

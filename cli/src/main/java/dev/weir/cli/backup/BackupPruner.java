@@ -266,7 +266,7 @@ final class BackupPruner {
     private void report(TopicBackup version) {
         if (version.isRemoved()) {
             listener.onWarning(
-                    "DeleteRecords or a shortened retention removed records of topic %1$s: the backup keeps them as %2$s until %3$s; to read them, run 'weir backup restore --topic %2$s --as NAME'"
+                    "DeleteRecords or a shortened retention removed records of topic %1$s: the backup keeps them as %2$s until %3$s; to read them, run 'weir backup restore BACKUP --topic %2$s --as NAME'"
                             .formatted(
                                     version.name(),
                                     version.label(),
@@ -281,7 +281,7 @@ final class BackupPruner {
         }
         if (version.isTiered()) {
             listener.onWarning(
-                    "tiered topic %s was deleted, and its records stay in the cluster's bucket only for remote.log.delete.delay.ms: to keep them, run 'weir backup restore --topic %s' now"
+                    "tiered topic %s was deleted, and its records stay in the cluster's bucket only for remote.log.delete.delay.ms: to keep them, run 'weir backup restore BACKUP --topic %s' now"
                             .formatted(version.name(), version.label()));
             return;
         }
@@ -289,7 +289,7 @@ final class BackupPruner {
                 version.isDiverged()
                         ? "the cluster lacks records of topic %1$s that the backup has: the backup"
                                 + " keeps them as %2$s until you use --discard %2$s; to read them,"
-                                + " run 'weir backup restore --topic %2$s --as NAME'"
+                                + " run 'weir backup restore BACKUP --topic %2$s --as NAME'"
                         : "topic %1$s was deleted: the backup keeps its last state as %2$s until"
                                 + " you use --prune";
         listener.onWarning(text.formatted(version.name(), version.label()));

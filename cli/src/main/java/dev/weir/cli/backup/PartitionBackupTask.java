@@ -395,7 +395,7 @@ final class PartitionBackupTask {
                 && (found.baseOffset() >= last.endOffset()
                         || found.recordCount() < last.recordCount())) {
             listener.onWarning(
-                    "%s has lost records before offset %d, for example in a salvage: the backup keeps them; to read them, run 'weir backup restore --topic %s --as NAME'"
+                    "%s has lost records before offset %d, for example in a salvage: the backup keeps them; to read them, run 'weir backup restore BACKUP --topic %s --as NAME'"
                             .formatted(partition, last.endOffset(), topic.name()));
         }
         return true;

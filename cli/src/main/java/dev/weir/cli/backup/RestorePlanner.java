@@ -52,6 +52,9 @@ final class RestorePlanner {
     /// The warnings, which are reported only if the restore is not refused.
     private final List<String> warnings = new ArrayList<>();
 
+    /// The label of each topic's version with deleted records, unless that one is selected.
+    private final Map<String, String> removedLabels = new TreeMap<>();
+
     private final RestoreRetentionCheck retention;
 
     RestorePlanner(
@@ -333,6 +336,7 @@ final class RestorePlanner {
             } else if (topic.isRemoved()) {
                 var selected = byName.get(topic.name());
                 if (selected == null ? filter.included().isEmpty() : !selected.isRemoved()) {
+                    removedLabels.put(topic.name(), topic.label());
                     warnings.add(
                             "the records that were deleted from topic %s are restored only with --topic %s"
                                     .formatted(topic.name(), topic.label()));
@@ -392,7 +396,15 @@ final class RestorePlanner {
                 if (endOffset > 0) {
                     throw new BackupException(
                             "topic %s is not empty (%s ends at offset %d): delete the topic first, or skip it with --exclude %s"
-                                    .formatted(topic.name(), partition, endOffset, topic.label()));
+                                            .formatted(
+                                                    topic.name(),
+                                                    partition,
+                                                    endOffset,
+                                                    topic.label())
+                                    + (removedLabels.containsKey(topic.name())
+                                            ? "; its deleted records are only in --topic "
+                                                    + removedLabels.get(topic.name())
+                                            : ""));
                 }
             }
         }

@@ -110,6 +110,23 @@ class BackupSafeguardsTest {
         assertThat(result.err()).contains(texts);
     }
 
+    @Test
+    void backupOfOneTopicLeavesOtherGroupsAloneAndItsRestoreNamesTheDeletedRecords() {
+        run("topic create single --partitions 1");
+        fill("single", 3);
+        run("group config unrelated --config share.retry.backoff.ms=111");
+        create("--topic single").succeeded();
+        deleteRecords("single", StartPosition.at(1));
+        create("--topic single").succeeded();
+        run("group config unrelated --config share.retry.backoff.ms=222");
+
+        assertFails(restore(""), "is not empty", "only in --topic single@removed");
+        run("topic delete single");
+        restore("").succeeded();
+
+        assertThat(run("group config unrelated")).containsPattern("share.retry.backoff.ms +222");
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"directory", "bucket"})
     void deletedRecordsSurvivePruningUntilTheyAreDiscarded(String topic) {

@@ -175,9 +175,10 @@ final class GroupLagFindings {
                                                 .map(p -> p.range.describe() + " of " + p.name)
                                                 .toList()))
                 .withAdvice(
-                        "check what removed the records, and set the topic's retention higher than"
-                                + " the group's maximum lag; 'weir cluster acknowledge-loss' or a"
-                                + " reset of the offsets ends this report")
+                        "a Kafka consumer that resets to the latest offset also skips the retained"
+                            + " records after them, which a reset of the offsets delivers again; if"
+                            + " retention removed them, raise it above the group's maximum lag; a"
+                            + " reset or 'weir cluster acknowledge-loss' ends this report")
                 .withCommand(
                         explainCommand("record", first.partition) + " " + first.range.startOffset())
                 .withMeasure(

@@ -134,7 +134,8 @@ final class RetentionFindings {
                         Subject.group(group),
                         skips.isEmpty()
                                 ? ""
-                                : "Group %s has missed %s".formatted(group, describe(skips)),
+                                : "Group %s has missed %s, and later ones if its consumer reset to the latest offset"
+                                        .formatted(group, describe(skips)),
                         "They left the log before the group had committed them. A Kafka consumer"
                                 + " with auto.offset.reset=latest has also skipped the retained"
                                 + " records after them; reset the group's offsets to read those."

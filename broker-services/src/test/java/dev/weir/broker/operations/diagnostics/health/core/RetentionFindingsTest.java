@@ -45,7 +45,8 @@ class RetentionFindingsTest {
         assertThat(health().findings())
                 .extracting(ClusterFinding::title)
                 .containsExactly(
-                        "Group billing has missed up to 50 records: offsets 10 to 59 of t-0");
+                        "Group billing has missed up to 50 records: offsets 10 to 59 of t-0, and"
+                            + " later ones if its consumer reset to the latest offset");
     }
 
     @Test
