@@ -225,6 +225,7 @@ class UploadFaultsTest {
     @Test
     void failedReadMakesTheLeaderRepairTheObjectsOfItsLocalRecords() throws Exception {
         try (var tiered = TieredCluster.onDirectory(directory, 1)) {
+            tiered.configure(Map.of("remote.log.delete.delay.ms", "0"));
             tiered.createTopic(TOPIC, 1);
             upload(tiered, "a");
             configureTopic(tiered, "local.retention.ms", "3600000");
