@@ -120,9 +120,9 @@ class BackupSafeguardsTest {
         create("--topic single").succeeded();
         run("group config unrelated --config share.retry.backoff.ms=222");
 
-        assertFails(restore(""), "is not empty", "only in --topic single@removed");
+        assertFails(restore("--skip-security"), "is not empty", "only in --topic single@removed");
         run("topic delete single");
-        restore("").succeeded();
+        restore("--skip-security").succeeded();
 
         assertThat(run("group config unrelated")).containsPattern("share.retry.backoff.ms +222");
     }

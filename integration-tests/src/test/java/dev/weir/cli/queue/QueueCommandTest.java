@@ -74,8 +74,8 @@ class QueueCommandTest {
         createTopic("failing");
         run("group config failing --config share.retry.backoff.ms=0").succeeded();
 
-        assertThat(receive("failing", "--max-records 5 --acknowledge release"))
-                .isEqualTo("a\n".repeat(5));
+        assertThat(receive("failing", "--max-records 6 --acknowledge release"))
+                .isEqualTo("a\na\na\na\nb\na\n");
 
         var command = "queue give-up failing failing 0 ";
         assertThat(run("queue describe failing").err())
