@@ -75,8 +75,8 @@ class SettingsInForceTest {
         var created =
                 run(
                         "topic create in-force-notes --config segment.jitter.ms=5 --config"
-                            + " flush.messages=9 --config max.message.bytes=100MiB --config"
-                            + " min.insync.replicas=2 --config compression.type=zstd");
+                                + " flush.messages=9 --config max.message.bytes=100MiB --config"
+                                + " min.insync.replicas=2 --config compression.type=zstd");
 
         created.succeeded();
         assertThat(created.err()).contains("warning: segment.jitter.ms=5: no effect");

@@ -226,7 +226,7 @@ public final class MigrateCommand extends ClientCommand {
     private List<String> hiddenParts(SourcePermissions permissions) {
         var problem =
                 "the source's user may not describe all %1$ss, so the source may hide some: grant"
-                    + " Describe on all %1$ss, or name those to copy with --%1$s";
+                        + " Describe on all %1$ss, or name those to copy with --%1$s";
         var hidden = new ArrayList<String>();
         if (topics.isEmpty() && permissions.mayHideTopics()) {
             hidden.add(problem.formatted("topic"));

@@ -46,7 +46,7 @@ class RetentionFindingsTest {
                 .extracting(ClusterFinding::title)
                 .containsExactly(
                         "Group billing has missed up to 50 records: offsets 10 to 59 of t-0, and"
-                            + " later ones if its consumer reset to the latest offset");
+                                + " later ones if its consumer reset to the latest offset");
     }
 
     @Test
