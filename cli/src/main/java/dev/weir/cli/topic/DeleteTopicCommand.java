@@ -39,7 +39,7 @@ final class DeleteTopicCommand extends ClientCommand {
 
     @Mixin private DeletionOptions options = new DeletionOptions();
 
-    /// What a topic stores.
+    /// The size of a topic.
     ///
     /// @param records the number of offsets, which exceeds the number of records after compaction
     /// @param unknownPartitions how many partitions have no responding leader, and are not counted

@@ -74,7 +74,7 @@ public final class FilterGenerator {
         }
     }
 
-    /// What one evaluation has encountered.
+    /// The state of one evaluation.
     public static final class Run {
         private final boolean isForGroup;
         private boolean readsValue;

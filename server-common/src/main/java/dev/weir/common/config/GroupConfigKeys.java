@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 /// because Weir has no such groups.
 public final class GroupConfigKeys {
 
-    /// What is shown as the [#SHARE_DELIVERY_COUNT_LIMIT] of a group that has no limit.
+    /// The text shown as the [#SHARE_DELIVERY_COUNT_LIMIT] of a group that has no limit.
     public static final String NO_DELIVERY_LIMIT = "none";
 
     private static final String UNUSED = "Stored for compatibility with Kafka. It has no effect.";

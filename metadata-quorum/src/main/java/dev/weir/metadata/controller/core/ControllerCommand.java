@@ -664,7 +664,7 @@ public sealed interface ControllerCommand {
         /// The maximum number of partitions in one command, which must fit in one metadata batch.
         public static final int MAX_PARTITIONS = 1_000;
 
-        /// Who has chosen the targets; see [dev.weir.metadata.config.ManualPlacements].
+        /// The source of the targets; see [dev.weir.metadata.config.ManualPlacements].
         public enum Origin {
             /// A user. The partitions count as placed by hand from now on.
             MANUAL,
