@@ -67,7 +67,7 @@
     <!-- 1.28 cuts long /// comments; 1.37 wraps them. -->
     <google-java-format.version>1.37.0</google-java-format.version>
     <!-- The library of the Kafka adapter and weir migrate, and a test oracle; the newest version whose server parts are in Maven Central. -->
-    <kafka.version>4.3.1</kafka.version>
+    <kafka.version>4.4.0</kafka.version>
     <!-- Its generated code needs protobuf-java 4.36.2 or newer. -->
     <cel.version>0.15.0</cel.version>
     <aws-sdk.version>2.59.7</aws-sdk.version>
@@ -430,11 +430,6 @@
       <dependency>
         <groupId>org.apache.kafka</groupId>
         <artifactId>kafka-tools</artifactId>
-        <version>${kafka.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.apache.kafka</groupId>
-        <artifactId>connect-file</artifactId>
         <version>${kafka.version}</version>
       </dependency>
       <dependency>
@@ -844,7 +839,7 @@
                       <groupId>org.apache.kafka</groupId>
                       <artifactId>kafka-clients</artifactId>
                       <ignoreClasses>
-                        <ignoreClass>org.apache.kafka.common.utils.ImplicitLinkedHash*</ignoreClass>
+                        <ignoreClass>org.apache.kafka.common.utils.internals.ImplicitLinkedHash*</ignoreClass>
                       </ignoreClasses>
                     </dependency>
                   </dependencies>

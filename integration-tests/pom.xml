@@ -66,18 +66,13 @@
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-storage</artifactId>
       <version>${kafka.version}</version>
-      <classifier>test</classifier>
+      <classifier>test-fixtures</classifier>
       <scope>test</scope>
     </dependency>
     <dependency>
       <!-- Includes Kafka Connect. -->
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-tools</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.kafka</groupId>
-      <artifactId>connect-file</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -15,7 +15,7 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>25</maven.compiler.release>
     <!-- The newest version whose server parts are in Maven Central. -->
-    <kafka.version>4.3.1</kafka.version>
+    <kafka.version>4.4.0</kafka.version>
     <!-- The version that Weir uses. -->
     <aws-sdk.version>2.59.7</aws-sdk.version>
   </properties>
@@ -78,13 +78,13 @@
     <dependency>
       <groupId>org.apache.logging.log4j</groupId>
       <artifactId>log4j-slf4j-impl</artifactId>
-      <version>2.25.4</version>
+      <version>2.25.5</version>
     </dependency>
     <dependency>
       <!-- The version that Kafka depends on. -->
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
-      <version>2.21.2</version>
+      <version>2.21.7</version>
     </dependency>
     <dependency>
       <groupId>org.hdrhistogram</groupId>

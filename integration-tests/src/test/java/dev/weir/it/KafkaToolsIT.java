@@ -144,9 +144,9 @@ class KafkaToolsIT {
 
         var settings = new String[] {"--entity-type", "topics", "--entity-name", "orders"};
         tool(
-                "kafka.admin.ConfigCommand",
+                TOOLS + "ConfigCommand",
                 concat(settings, "--alter", "--add-config", "retention.ms=5000000"));
-        assertThat(tool("kafka.admin.ConfigCommand", concat(settings, "--describe")))
+        assertThat(tool(TOOLS + "ConfigCommand", concat(settings, "--describe")))
                 .contains("retention.ms=5000000");
         assertThat(node.run("topic", "describe", "orders").assertSucceeded().outText())
                 .contains("5000000");
@@ -250,7 +250,7 @@ class KafkaToolsIT {
                         directory.resolve("in.properties"),
                         """
                         name=in
-                        connector.class=org.apache.kafka.connect.file.FileStreamSourceConnector
+                        connector.class=dev.weir.it.FileConnectors$Source
                         file=%s
                         topic=moved
                         """
@@ -260,7 +260,7 @@ class KafkaToolsIT {
                         directory.resolve("out.properties"),
                         """
                         name=out
-                        connector.class=org.apache.kafka.connect.file.FileStreamSinkConnector
+                        connector.class=dev.weir.it.FileConnectors$Sink
                         file=%s
                         topics=moved
                         """

@@ -9,12 +9,13 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
-import org.apache.kafka.common.utils.AppInfoParser;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import java.util.StringJoiner;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
@@ -36,6 +37,16 @@ final class MatrixJavaDriver {
         this.bootstrap = bootstrap;
     }
 
+    /// Reads the jar's resource, because the class that reports it differs between versions.
+    private static String libraryVersion() throws IOException {
+        var properties = new Properties();
+        try (var file =
+                KafkaProducer.class.getResourceAsStream("/kafka/kafka-version.properties")) {
+            properties.load(file);
+        }
+        return properties.getProperty("version");
+    }
+
     static void main(String[] arguments) {
         var instances = new HashMap<String, MatrixJavaDriver>();
         var threads = Executors.newCachedThreadPool();
@@ -54,7 +65,7 @@ final class MatrixJavaDriver {
         var response = new StringJoiner(" ").add("ok");
         try {
             switch (words[1]) {
-                case "version" -> response.add(AppInfoParser.getVersion());
+                case "version" -> response.add(libraryVersion());
                 case "open" -> open(words[2], words[3], words[4], words[5], words[6], words[7]);
                 case "send" ->
                         producer.send(
@@ -77,7 +88,7 @@ final class MatrixJavaDriver {
                 default -> throw new IllegalArgumentException("unknown command " + words[1]);
             }
             return response.toString();
-        } catch (ExecutionException | InterruptedException | RuntimeException e) {
+        } catch (ExecutionException | InterruptedException | IOException | RuntimeException e) {
             var cause = e.getCause() == null ? e : e.getCause();
             return ("error " + cause.getClass().getSimpleName() + ": " + cause.getMessage())
                     .replace('\n', ' ');

@@ -347,7 +347,7 @@ class SameDecisionsIT {
     }
 
     private String users(String arguments) {
-        return tool("kafka.admin.ConfigCommand", "--entity-type users " + arguments);
+        return tool("org.apache.kafka.tools.ConfigCommand", "--entity-type users " + arguments);
     }
 
     /// Runs one of Kafka's tools through the gateway, as the super user.

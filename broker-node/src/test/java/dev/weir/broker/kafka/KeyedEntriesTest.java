@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsTopic;
 import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsTopicCollection;
-import org.apache.kafka.common.utils.ImplicitLinkedHashCollection;
-import org.apache.kafka.common.utils.ImplicitLinkedHashMultiCollection;
+import org.apache.kafka.common.utils.internals.ImplicitLinkedHashCollection;
+import org.apache.kafka.common.utils.internals.ImplicitLinkedHashMultiCollection;
 import org.junit.jupiter.api.Test;
 
 import java.lang.reflect.Member;

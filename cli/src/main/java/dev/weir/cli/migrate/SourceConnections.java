@@ -4,6 +4,7 @@ package dev.weir.cli.migrate;
 import dev.weir.address.HostPort;
 
 import org.apache.kafka.clients.ApiVersions;
+import org.apache.kafka.clients.BootstrapConfiguration;
 import org.apache.kafka.clients.ClientResponse;
 import org.apache.kafka.clients.ClientUtils;
 import org.apache.kafka.clients.ManualMetadataUpdater;
@@ -18,8 +19,8 @@ import org.apache.kafka.common.network.ChannelState;
 import org.apache.kafka.common.network.Selector;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.requests.AbstractRequest;
-import org.apache.kafka.common.utils.LogContext;
 import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.common.utils.internals.LogContext;
 
 import java.net.InetSocketAddress;
 import java.util.HashMap;
@@ -83,7 +84,9 @@ final class SourceConnections implements AutoCloseable {
                         /* discoverBrokerVersions= */ true,
                         new ApiVersions(),
                         log,
-                        MetadataRecoveryStrategy.NONE);
+                        MetadataRecoveryStrategy.NONE,
+                        BootstrapConfiguration.DISABLED,
+                        /* metadataClusterCheckEnable= */ false);
     }
 
     private static ChannelBuilder channelBuilder(AdminClientConfig config, LogContext log) {

@@ -3,7 +3,7 @@ package dev.weir.compare.load;
 
 import dev.weir.compare.clients.ClientLibrary;
 
-import org.apache.kafka.common.utils.ByteUtils;
+import org.apache.kafka.common.utils.internals.ByteUtils;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

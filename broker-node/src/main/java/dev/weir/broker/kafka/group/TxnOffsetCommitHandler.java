@@ -54,7 +54,7 @@ record TxnOffsetCommitHandler(GroupService groups)
                         GroupMemberFields.identity(
                                 request.memberId(),
                                 request.groupInstanceId(),
-                                request.generationId()),
+                                request.generationIdOrMemberEpoch()),
                         offsets);
         var _ =
                 groups.offsets()

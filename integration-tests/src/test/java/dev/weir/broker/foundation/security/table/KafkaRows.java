@@ -169,12 +169,19 @@ record KafkaRows(SecretTopicCluster cluster) {
                                 s ->
                                         new DescribeProducersRequestData()
                                                 .setTopics(
-                                                        List.of(
-                                                                new DescribeProducersRequestData
-                                                                                .TopicRequest()
-                                                                        .setName(s.topic())
-                                                                        .setPartitionIndexes(
-                                                                                List.of(0)))))
+                                                        new DescribeProducersRequestData
+                                                                .TopicRequestCollection(
+                                                                List.of(
+                                                                                new DescribeProducersRequestData
+                                                                                                .TopicRequest()
+                                                                                        .setName(
+                                                                                                s
+                                                                                                        .topic())
+                                                                                        .setPartitionIndexes(
+                                                                                                List
+                                                                                                        .of(
+                                                                                                                0)))
+                                                                        .iterator())))
                         .with(ROUTED),
                 row(
                         KafkaApi.INIT_PRODUCER_ID,

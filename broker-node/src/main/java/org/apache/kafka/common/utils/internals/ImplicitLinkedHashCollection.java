@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package org.apache.kafka.common.utils;
+package org.apache.kafka.common.utils.internals;
 
 import dev.weir.broker.kafka.KeyedEntries;
 
