@@ -77,12 +77,13 @@ record KafkaAdapterFactory(
             KafkaListenerContext context, OpenStreamRegistry streams, GatewayService gateway) {
         var address = context.isInternal() ? null : dependencies.config().kafkaAdvertisedAddress();
         var endpoint = address == null ? null : new Endpoint(address.host(), address.port());
-        var handlers = handlers(view(endpoint));
+        var node = view(endpoint);
+        var handlers = handlers(node);
         if (address != null) {
             new GatewayApis(gateway, handlers).register();
         }
         var advertised = address == null ? dependencies.config().advertisedAddress() : address;
-        return new KafkaAdapter(context, handlers, streams, advertised.toEndpoint());
+        return new KafkaAdapter(context, handlers, node, streams, advertised.toEndpoint());
     }
 
     private KafkaClusterView view(@Nullable Endpoint gateway) {

@@ -10,6 +10,8 @@ import org.apache.kafka.common.protocol.ApiKeys;
 /// changes a broker's state.
 final class ClusterRequestGenerator {
 
+    private static final String CLUSTER_ID = "<own-cluster-id>";
+
     private final RequestSequence sequence;
     private final RandomChoices choices;
 
@@ -37,11 +39,21 @@ final class ClusterRequestGenerator {
     }
 
     private void apiVersions() {
+        for (var broker : sequence.brokers()) {
+            var cluster = broker.call(ApiKeys.DESCRIBE_CLUSTER, 0, object());
+            broker.symbols().set(CLUSTER_ID, cluster.path("cluster_id"));
+        }
         sequence.exchange(
                 ApiKeys.API_VERSIONS,
                 object(
-                        "client_software_name", choices.usually("test", "", "a b", "-a"),
-                        "client_software_version", choices.usually("1.0", "", "1.0+x")));
+                        "client_software_name",
+                        choices.usually("test", "", "a b", "-a"),
+                        "client_software_version",
+                        choices.usually("1.0", "", "1.0+x"),
+                        "cluster_id",
+                        choices.oneOf(CLUSTER_ID, CLUSTER_ID, null, "other", ""),
+                        "node_id",
+                        choices.oneOf(1, 1, -1, 0, 2, -2)));
     }
 
     private void saslWithoutAuthentication() {

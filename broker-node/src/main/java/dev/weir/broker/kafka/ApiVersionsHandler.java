@@ -13,35 +13,51 @@ import org.apache.kafka.common.protocol.Errors;
 import java.util.regex.Pattern;
 
 /// Handles Kafka's ApiVersions request, which returns the supported APIs and their version ranges.
+///
+/// From version 5 on, a client can name the cluster and the broker that it expects (KIP-1242). If
+/// it has reached another one, the response tells it to discard its metadata and bootstrap again.
 final class ApiVersionsHandler implements KafkaApiHandler<ApiVersionsRequestData> {
 
     private static final int FIRST_VERSION_WITH_SOFTWARE = 3;
+    private static final int NO_NODE_ID = -1;
 
     /// The form of a client's software name and version (KIP-511).
     private static final Pattern SOFTWARE =
             Pattern.compile("[a-zA-Z0-9](?:[a-zA-Z0-9.-]*[a-zA-Z0-9])?");
 
     private final KafkaHandlerRegistry handlers;
+    private final KafkaClusterView node;
 
-    ApiVersionsHandler(KafkaHandlerRegistry handlers) {
+    ApiVersionsHandler(KafkaHandlerRegistry handlers, KafkaClusterView node) {
         this.handlers = handlers;
+        this.node = node;
     }
 
     @Override
     public void handle(ApiVersionsRequestData request, KafkaCall call) {
-        boolean isValid =
-                call.version() < FIRST_VERSION_WITH_SOFTWARE
+        var error = check(request, call.version());
+        call.respond(
+                error == Errors.NONE
+                        ? buildResponse(handlers, error)
+                        : new ApiVersionsResponseData().setErrorCode(error.code()));
+    }
+
+    private Errors check(ApiVersionsRequestData request, short version) {
+        boolean isSoftwareValid =
+                version < FIRST_VERSION_WITH_SOFTWARE
                         || (SOFTWARE.matcher(request.clientSoftwareName()).matches()
                                 && SOFTWARE.matcher(request.clientSoftwareVersion()).matches());
-        call.respond(
-                isValid
-                        ? buildResponse(Errors.NONE)
-                        : new ApiVersionsResponseData()
-                                .setErrorCode(Errors.INVALID_REQUEST.code()));
+        boolean hasClusterId = request.clusterId() != null;
+        if (!isSoftwareValid || hasClusterId != (request.nodeId() != NO_NODE_ID)) {
+            return Errors.INVALID_REQUEST;
+        }
+        return !hasClusterId || node.isThisBroker(request.clusterId(), request.nodeId())
+                ? Errors.NONE
+                : Errors.REBOOTSTRAP_REQUIRED;
     }
 
     /// Builds a response that lists all supported APIs, with the given error code.
-    ApiVersionsResponseData buildResponse(Errors error) {
+    static ApiVersionsResponseData buildResponse(KafkaHandlerRegistry handlers, Errors error) {
         var response = new ApiVersionsResponseData().setErrorCode(error.code());
         // Read once: clients fail if they see only some of the versions of KIP-890.
         boolean hasTransactions = handlers.areTransactionsEnabled();
@@ -64,7 +80,7 @@ final class ApiVersionsHandler implements KafkaApiHandler<ApiVersionsRequestData
             addFeature(response, "transaction.version", 2);
         }
         if (hasShareGroups) {
-            addFeature(response, "share.version", 1);
+            addFeature(response, "share.version", 2);
         }
         // Clients keep the features with the highest epoch that any broker has reported.
         return response.setFinalizedFeaturesEpoch(
@@ -72,8 +88,9 @@ final class ApiVersionsHandler implements KafkaApiHandler<ApiVersionsRequestData
     }
 
     /// Advertises a feature as supported and finalized; `group.version` 1 enables server-side
-    /// assignment (KIP-848), and `transaction.version` 2 an epoch per transaction (KIP-890). The
-    /// minimum level is not 0, because Kafka's Java clients 3.3 to 3.7 reject such a response.
+    /// assignment (KIP-848), `transaction.version` 2 an epoch per transaction (KIP-890), and
+    /// `share.version` 2 dead-letter topics (KIP-1191). The minimum level is not 0, because Kafka's
+    /// Java clients 3.3 to 3.7 reject such a response.
     private static void addFeature(ApiVersionsResponseData response, String name, int level) {
         response.supportedFeatures()
                 .add(

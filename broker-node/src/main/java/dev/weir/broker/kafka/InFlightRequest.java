@@ -124,7 +124,7 @@ final class InFlightRequest implements KafkaCall {
                     header,
                     accessor,
                     frame,
-                    new ApiVersionsHandler(handlers).buildResponse(Errors.UNSUPPORTED_VERSION));
+                    ApiVersionsHandler.buildResponse(handlers, Errors.UNSUPPORTED_VERSION));
         }
         var header = new RequestHeaderData(accessor, api.requestHeaderVersion(version));
         if (api == KafkaApi.API_VERSIONS && host.context().isInternal()) {

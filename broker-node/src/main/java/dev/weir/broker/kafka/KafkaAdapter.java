@@ -35,6 +35,7 @@ public final class KafkaAdapter implements ProtocolDetector.AlternateProtocol {
     public KafkaAdapter(
             KafkaListenerContext context,
             KafkaHandlerRegistry handlers,
+            KafkaClusterView node,
             OpenStreamRegistry streams,
             Endpoint advertised) {
         this.context = context;
@@ -49,7 +50,7 @@ public final class KafkaAdapter implements ProtocolDetector.AlternateProtocol {
         this.handlers.register(
                 KafkaApi.API_VERSIONS,
                 ApiVersionsRequestData::new,
-                new ApiVersionsHandler(this.handlers));
+                new ApiVersionsHandler(this.handlers, node));
         ConnectionThrottle.wrapHandlers(this.handlers);
         this.handlers.apis().forEach(api -> context.metrics().kafkaRequests(api.name(), 0));
     }

@@ -97,6 +97,14 @@ public final class KafkaClusterView {
         return gateway == null ? node : GATEWAY_ID;
     }
 
+    /// Returns whether a client that expects this cluster and broker has reached the right node.
+    /// Every gateway is the cluster's single broker. It also accepts its own id, which clients
+    /// learn from nodes that do not have the gateway's address yet.
+    boolean isThisBroker(String expectedClusterId, int brokerId) {
+        return clusterId.equals(expectedClusterId)
+                && (brokerId == nodeId || brokerId == advertisedId(nodeId));
+    }
+
     /// Returns the distinct advertised ids of the nodes.
     public List<Integer> advertisedId(List<Integer> nodes) {
         return gateway == null ? nodes : nodes.stream().map(this::advertisedId).distinct().toList();

@@ -30,9 +30,7 @@ public enum KafkaApi {
     DESCRIBE_GROUPS(15, 0, 6, 5),
     LIST_GROUPS(16, 0, 5, 3),
     SASL_HANDSHAKE(17, 0, 1, -1),
-    /// Version 5 is not supported. It lets a client check the node's ID, which is not predictable
-    /// when all nodes share one address.
-    API_VERSIONS(18, 0, 4, 3),
+    API_VERSIONS(18, 0, 5, 3),
     CREATE_TOPICS(19, 2, 7, 5),
     DELETE_TOPICS(20, 1, 6, 4),
     DELETE_RECORDS(21, 0, 2, 2),
@@ -43,6 +41,7 @@ public enum KafkaApi {
     ADD_OFFSETS_TO_TXN(25, 0, 4, 3),
     END_TXN(26, 0, 5, 3),
     WRITE_TXN_MARKERS(27, 1, 2, 1),
+    /// Version 6, which identifies topics by id, is not supported.
     TXN_OFFSET_COMMIT(28, 0, 5, 3),
     DESCRIBE_ACLS(29, 1, 3, 2),
     CREATE_ACLS(30, 1, 3, 2),
@@ -52,6 +51,7 @@ public enum KafkaApi {
     DESCRIBE_LOG_DIRS(35, 1, 5, 2),
     SASL_AUTHENTICATE(36, 0, 2, 2),
     CREATE_PARTITIONS(37, 0, 3, 2),
+    /// Version 3, which adds an error message, is not supported.
     DELETE_GROUPS(42, 0, 2, 2),
     ELECT_LEADERS(43, 0, 2, 2),
     INCREMENTAL_ALTER_CONFIGS(44, 0, 1, 1),

@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.weir.broker.SharedCluster;
+import dev.weir.broker.TestCluster;
+import dev.weir.broker.TestNode;
+import dev.weir.broker.kafka.protocol.KafkaApi;
+
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.CreateTopicsOptions;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.message.ApiMessageType;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.DescribeClusterResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/// Tests the versions that a node announces, and its check that a client has reached the cluster
+/// and the node that it meant to reach (KIP-1242).
+class KafkaApiVersionsTest {
+
+    private static final int NO_NODE = -1;
+    private static final int GATEWAY = 0;
+
+    @SharedCluster private static TestCluster cluster;
+
+    @Test
+    void acceptsOwnIdsAndNoIds() {
+        var node = cluster.member(2);
+
+        assertThat(error(node, clusterId(node), 2)).isEqualTo(Errors.NONE);
+        assertThat(error(node, null, NO_NODE)).isEqualTo(Errors.NONE);
+    }
+
+    @Test
+    void asksClientOfAnotherNodeOrClusterToBootstrapAgain() {
+        var node = cluster.member(2);
+
+        assertThat(error(node, clusterId(node), 1)).isEqualTo(Errors.REBOOTSTRAP_REQUIRED);
+        assertThat(error(node, clusterId(node), GATEWAY)).isEqualTo(Errors.REBOOTSTRAP_REQUIRED);
+        assertThat(error(node, Uuid.randomUuid().toString(), 2))
+                .isEqualTo(Errors.REBOOTSTRAP_REQUIRED);
+    }
+
+    @Test
+    void rejectsOneIdWithoutTheOther() {
+        var node = cluster.member(2);
+
+        assertThat(error(node, clusterId(node), NO_NODE)).isEqualTo(Errors.INVALID_REQUEST);
+        assertThat(error(node, null, 2)).isEqualTo(Errors.INVALID_REQUEST);
+    }
+
+    @Test
+    void gatewayAcceptsItsAdvertisedIdAndItsOwn(@TempDir Path directory) {
+        var settings = Map.of("kafka.advertised.address", "localhost:9400");
+        try (var node = TestCluster.singleNode(directory, settings)) {
+            assertThat(error(node, clusterId(node), GATEWAY)).isEqualTo(Errors.NONE);
+            assertThat(error(node, clusterId(node), 1)).isEqualTo(Errors.NONE);
+            assertThat(error(node, clusterId(node), 2)).isEqualTo(Errors.REBOOTSTRAP_REQUIRED);
+            assertThat(error(node, Uuid.randomUuid().toString(), GATEWAY))
+                    .isEqualTo(Errors.REBOOTSTRAP_REQUIRED);
+        }
+    }
+
+    /// A client that holds a stale address must not use the cluster that now has it; see
+    /// https://github.com/linkedin/li-apache-kafka-clients/pull/190.
+    @Test
+    void javaClientDoesNotChangeAnotherClusterAtItsBrokersAddress(@TempDir Path directory)
+            throws Exception {
+        var settings = Map.of("kafka.advertised.address", cluster.member(1).address());
+        try (var node = TestCluster.singleNode(directory, settings);
+                var misrouted = Admin.create(Map.of("bootstrap.servers", node.address()));
+                var other = Admin.create(Map.of("bootstrap.servers", cluster.bootstrap()))) {
+            var topic = new NewTopic("misrouted", 1, (short) 1);
+
+            var created =
+                    misrouted.createTopics(
+                            List.of(topic), new CreateTopicsOptions().timeoutMs(2_000));
+
+            assertThatThrownBy(created.all()::get).hasCauseInstanceOf(TimeoutException.class);
+            assertThat(other.listTopics().names().get()).doesNotContain(topic.name());
+        }
+    }
+
+    /// Level 2 stands for dead-letter topics (KIP-1191).
+    @Test
+    void announcesShareVersion2() {
+        var features = versions(cluster.member(1), null, NO_NODE).finalizedFeatures();
+
+        assertThat(features.find("share.version").maxVersionLevel()).isEqualTo((short) 2);
+    }
+
+    @Test
+    void neitherAnnouncesNorAcceptsVersionsThatOnlyTheLibraryKnows() {
+        var node = cluster.member(1);
+        var announced = versions(node, null, NO_NODE).apiKeys();
+
+        assertThat(Stream.of(KafkaApi.values()).filter(api -> newest(api) > api.maxVersion()))
+                .isNotEmpty()
+                .allSatisfy(
+                        api -> {
+                            assertThat(announced.find(api.key()).maxVersion())
+                                    .isEqualTo(api.maxVersion());
+                            try (var client = connect(node)) {
+                                var request = ApiMessageType.fromApiKey(api.key()).newRequest();
+                                client.send(api, newest(api), request);
+                                assertThat(client.isClosed()).as("closed after %s", api).isTrue();
+                            }
+                        });
+    }
+
+    private static short newest(KafkaApi api) {
+        return ApiMessageType.fromApiKey(api.key()).highestSupportedVersion(true);
+    }
+
+    private static Errors error(TestNode node, @Nullable String clusterId, int nodeId) {
+        return Errors.forCode(versions(node, clusterId, nodeId).errorCode());
+    }
+
+    private static ApiVersionsResponseData versions(
+            TestNode node, @Nullable String clusterId, int nodeId) {
+        var request =
+                new ApiVersionsRequestData()
+                        .setClientSoftwareName("test")
+                        .setClientSoftwareVersion("1")
+                        .setClusterId(clusterId)
+                        .setNodeId(nodeId);
+        try (var client = connect(node)) {
+            return client.call(KafkaApi.API_VERSIONS, 5, request, new ApiVersionsResponseData());
+        }
+    }
+
+    private static String clusterId(TestNode node) {
+        try (var client = connect(node)) {
+            return client.call(
+                            KafkaApi.DESCRIBE_CLUSTER,
+                            0,
+                            new DescribeClusterRequestData(),
+                            new DescribeClusterResponseData())
+                    .clusterId();
+        }
+    }
+
+    private static RawKafkaClient connect(TestNode node) {
+        return new RawKafkaClient(node.node().port());
+    }
+}
