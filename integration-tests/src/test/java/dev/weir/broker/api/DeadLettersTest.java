@@ -187,6 +187,29 @@ class DeadLettersTest {
         assertThat(read("large").getLast().getValue().toStringUtf8()).isEqualTo("b".repeat(10_000));
     }
 
+    /// By default, Kafka's dead letters have only headers, and none of them says so.
+    @Test
+    void letterThatKafkaWroteWithoutItsRecordIsResentFromItsSource() {
+        create("migrated", Map.of(ENABLE, "true"));
+        append("migrated", "job", Map.of());
+        client.admin()
+                .shareGroups()
+                .resetShareOffsets("migrated", Map.of(new TopicPartition("migrated", 0), 1L));
+        var headers =
+                origin("migrated", "migrated").entrySet().stream()
+                        .map(each -> RecordHeader.ofUtf8(each.getKey(), each.getValue()))
+                        .toList();
+        try (var producer = client.producer(ProducerConfig.DEFAULT)) {
+            producer.send(new ProducerRecord("migrated-dead", 0, null, null, headers, null)).join();
+        }
+
+        assertThat(resend("migrated").getResent()).isOne();
+
+        assertThat(read("migrated"))
+                .extracting(record -> record.getValue().toStringUtf8())
+                .containsExactly("job", "job");
+    }
+
     @Test
     void resendsOnlyOwnLettersToOwnTopicsThatTheCallerMayWrite() {
         create("forged", Map.of(ENABLE, "true"));

@@ -94,8 +94,13 @@ final class DeadLetterFormat {
         }
     }
 
+    /// Returns whether a dead letter has a copy of its record. Kafka does not mark the letters that
+    /// have none, so a letter that consists only of dead-letter headers counts as one of them.
     static boolean containsRecord(Record letter) {
-        return header(letter, OMITTED).isEmpty();
+        return header(letter, OMITTED).isEmpty()
+                && (letter.key() != null
+                        || letter.value() != null
+                        || !strip(letter).headers().isEmpty());
     }
 
     /// Returns whether a dead letter without a record refers to this topic.
