@@ -28,6 +28,11 @@ enum AllowedDifference {
                             && d.kafka().path("resource_type").asInt()
                                     == ConfigRequestGenerator.BROKER_LOGGER),
 
+    ACL_ADDRESS_RANGE(
+            d ->
+                    d.is(ApiKeys.CREATE_ACLS)
+                            && d.isError(Errors.NONE, Errors.INVALID_REQUEST)
+                            && d.has("host", host -> host.asText().contains("/"))),
     MIXED_GROUP(
             d ->
                     d.has(MembershipRequestGenerator.MIXED, JsonNode::asBoolean)
@@ -106,6 +111,11 @@ enum AllowedDifference {
                                     .matches(
                                             "(confluent\\.)?(key|value)\\.(schema.validation|subject.name.strategy)|"
                                                 + "unclean.local.retention.enable|durability|conditional.append.enable|message\\.(downconversion.enable|format.version|timestamp.difference.max.ms)")),
+    DEAD_LETTER_PRINCIPAL(
+            d ->
+                    d.path().endsWith(".configs")
+                            && d.kafka().isMissingNode()
+                            && d.configName().equals("errors.deadletterqueue.principal")),
     CONFIG_DEFAULTS(AllowedDifference::isOtherDefault),
     CONFIG_RANGES(AllowedDifference::isOutOfRange),
     CANONICAL_CONFIG_VALUES(
@@ -214,6 +224,10 @@ enum AllowedDifference {
                     d.is(ApiKeys.CREATE_TOPICS)
                             && d.has("name", name -> name.asText().endsWith("c_d"))
                             && d.kafkaFails(Errors.INVALID_TOPIC_EXCEPTION)),
+    DEAD_LETTER_TOPIC_NAME(
+            d ->
+                    d.setsConfig("errors.deadletterqueue.topic.name", "__jobs")
+                            && d.isError(Errors.INVALID_CONFIG, Errors.NONE)),
     REPLACED_MEMBER_COMMIT(
             d ->
                     d.is(ApiKeys.OFFSET_COMMIT, ApiKeys.TXN_OFFSET_COMMIT)
@@ -314,6 +328,11 @@ enum AllowedDifference {
                     d.kafka().asText().equals("5000") && d.weir().asText().equals("3000");
             case "share.delivery.count.limit" ->
                     d.kafka().asText().equals("5") && d.weir().asText().equals("2147483647");
+            case "errors.deadletterqueue.copy.record.enable" ->
+                    d.kafka().asText().equals("false")
+                            && d.weir().asText().equals("true")
+                            && (d.weirParent().path("config_source").asInt() == 5
+                                    || d.weirParent().path("source").asInt() == 5);
             case "consumer.assignment.interval.ms" ->
                     d.path().endsWith("source") && d.kafka().asInt() == 4 && d.weir().asInt() == 5;
 
@@ -327,6 +346,9 @@ enum AllowedDifference {
     private static boolean isOutOfRange(ResponseDifference d) {
         if (d.setsConfig("compression.gzip.level", "0")) {
             return d.isError(Errors.INVALID_CONFIG, Errors.NONE);
+        }
+        if (d.setsConfig("max.decompressed.message.bytes", "1000")) {
+            return d.weirFails(Errors.INVALID_CONFIG);
         }
         return (d.weirFails(Errors.INVALID_CONFIG) || d.weirFails(Errors.INVALID_REQUEST))
                 && d.setsConfig("(log.)?retention.(bytes|ms)", "-2");

@@ -37,11 +37,13 @@ final class ConfigRequestGenerator {
                     List.of("compression.type", "producer", "gzip", "zstd", "uncompressed"),
                     List.of("compression.gzip.level", "1", "9"),
                     List.of("delete.retention.ms", "0", "1000", MAX),
+                    List.of("errors.deadletterqueue.group.enable", "true", "false"),
                     List.of("file.delete.delay.ms", "0", "1000"),
                     List.of("flush.messages", "1", MAX),
                     List.of("flush.ms", "0", MAX),
                     List.of("index.interval.bytes", "4096", "65536"),
                     List.of("max.compaction.lag.ms", "100000", MAX),
+                    List.of("max.decompressed.message.bytes", "1000", "67108864", "2147483639"),
                     List.of("max.message.bytes", "0", "1000", "2000000"),
                     List.of("message.timestamp.after.max.ms", "0", MAX),
                     List.of("message.timestamp.before.max.ms", "0", MAX),
@@ -50,6 +52,8 @@ final class ConfigRequestGenerator {
                     List.of("min.compaction.lag.ms", "0", "1000", "200000"),
                     List.of("min.insync.replicas", "1", "2"),
                     List.of("preallocate", "false", "FALSE"),
+                    List.of("remote.copy.lag.bytes", "-1", "0", MAX),
+                    List.of("remote.copy.lag.ms", "-1", "0", MAX),
                     List.of("retention.bytes", "-1", "0", MAX),
                     List.of("retention.ms", "-1", "0", " 1000 ", "+5", MAX),
                     List.of("segment.bytes", "1048576", "1073741824"),
@@ -61,7 +65,9 @@ final class ConfigRequestGenerator {
     private static final List<List<String>> GROUP_CONFIGS =
             List.of(
                     List.of("consumer.session.timeout.ms", "45000", "60000"),
-                    List.of("consumer.heartbeat.interval.ms", "5000", "15000"));
+                    List.of("consumer.heartbeat.interval.ms", "5000", "15000"),
+                    List.of("errors.deadletterqueue.topic.name", "dlq.jobs", "jobs", "__jobs"),
+                    List.of("errors.deadletterqueue.copy.record.enable", "true", "false"));
 
     private static final List<List<String>> BROKER_CONFIGS =
             List.of(

@@ -51,7 +51,11 @@ final class SecurityRequestGenerator {
                                 choices.usually(
                                         type == CLUSTER ? 3 : choices.between(3, 4), 0, 1, 2, 4),
                         "principal", choices.usually(principal(), "", sequence.name("untyped")),
-                        "host", choices.usually(choices.oneOf("*", "10.0.0.1"), "example.com"),
+                        "host",
+                                choices.usually(
+                                        choices.oneOf("*", "10.0.0.1"),
+                                        "example.com",
+                                        "10.0.0.0/8"),
                         "operation", choices.usually(choices.between(2, 4), 0, 1, 12, 15),
                         "permission_type", choices.usually(choices.between(2, 3), 0, 1));
         sequence.exchange(ApiKeys.CREATE_ACLS, object("creations", choices.listOf(creation)));

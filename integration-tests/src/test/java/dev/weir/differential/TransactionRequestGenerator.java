@@ -110,7 +110,7 @@ final class TransactionRequestGenerator {
         var body =
                 request(producerId, 0)
                         .put("group_id", sequence.name("group"))
-                        .put("generation_id", -1);
+                        .put("generation_id_or_member_epoch", -1);
         body.set(
                 "topics",
                 list(object("name", sequence.name("transactions"), "partitions", list(offset))));

@@ -156,7 +156,14 @@ final class TransactionalProducer {
                         ClusterSequence.groupCoordinator(group),
                         ApiKeys.TXN_OFFSET_COMMIT,
                         isLegacy ? choices.between(0, 4) : 5,
-                        _ -> object("group_id", group, "generation_id", -1, "topics", offset));
+                        _ ->
+                                object(
+                                        "group_id",
+                                        group,
+                                        "generation_id_or_member_epoch",
+                                        -1,
+                                        "topics",
+                                        offset));
     }
 
     void end(boolean isCommit) {

@@ -96,6 +96,41 @@ class KafkaConfigsTest {
     }
 
     @Test
+    void acceptsDelayOfUploadsAndRecordLimitThatWeirAlreadyKeeps() throws Exception {
+        var settings =
+                Map.of(
+                        "remote.copy.lag.ms", "1000",
+                        "remote.copy.lag.bytes", "-1",
+                        "max.decompressed.message.bytes", "100000000");
+
+        var topic = topic("lagging", settings);
+
+        var config = describe(topic);
+        settings.forEach((name, value) -> assertThat(config.get(name).value()).isEqualTo(value));
+        assertThatThrownBy(() -> alter(topic, set("max.decompressed.message.bytes", "1000")))
+                .hasCauseInstanceOf(InvalidConfigurationException.class)
+                .hasMessageContaining("max.decompressed.message.bytes");
+    }
+
+    @Test
+    void describesUnsetDeadLetterConfigsThatKafkaHas() throws Exception {
+        var group = describe(new ConfigResource(Type.GROUP, "unconfigured"));
+        var topic = describe(topic("no-letters", Map.of()));
+
+        assertThat(group.entries())
+                .filteredOn(entry -> entry.name().startsWith("errors."))
+                .extracting(entry -> entry.name() + "=" + entry.value())
+                .containsExactlyInAnyOrder(
+                        "errors.deadletterqueue.topic.name=",
+                        "errors.deadletterqueue.copy.record.enable=true");
+        assertThat(topic.get("errors.deadletterqueue.group.enable").value()).isEqualTo("false");
+        var broker = describe(BROKER);
+        assertThat(broker.get("errors.deadletterqueue.topic.name.prefix").value()).isEmpty();
+        assertThat(broker.get("errors.deadletterqueue.auto.create.topics.enable").value())
+                .isEqualTo("false");
+    }
+
+    @Test
     void rejectsUnsupportedOrInvalidConfigsByName() throws Exception {
         var topic = topic("honest", Map.of());
 

@@ -7,7 +7,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/// The configuration keys of consumer groups (KIP-848) and share groups (KIP-932). Stateless.
+/// The configuration keys of consumer groups (KIP-848), share groups (KIP-932) and their
+/// dead-letter topics (KIP-1191). Stateless.
 ///
 /// A group's values are part of the cluster metadata. They can be set before the group exists and
 /// outlive its deletion. The keys of streams groups are stored and returned, but have no effect,
@@ -199,7 +200,8 @@ public final class GroupConfigKeys {
                     "errors.deadletterqueue.copy.record.enable",
                     new ConfigKey.Type.Choice(List.of("true", "false")),
                     "true",
-                    "Whether a dead letter contains the record's key, value and " + "headers.");
+                    "Whether a dead letter contains the record's key, value and headers. Kafka's"
+                            + " default is `false`.");
 
     /// The identity with whose permissions dead letters are copied.
     public static final ConfigKey DEAD_LETTER_PRINCIPAL =
@@ -233,10 +235,21 @@ public final class GroupConfigKeys {
                     DEAD_LETTER_PRINCIPAL,
                     unused("share.assignment.interval.ms", 0, 1_000),
                     unused("streams.assignment.interval.ms", 0, 1_000),
+                    unusedText("streams.assignor.name", "sticky"),
                     unused("streams.heartbeat.interval.ms", 1, 5_000),
                     unused("streams.initial.rebalance.delay.ms", 0, 3_000),
                     unused("streams.num.standby.replicas", 0, 0),
+                    unusedText("streams.rack.aware.assignment.tags", ""),
                     unused("streams.session.timeout.ms", 1, 45_000));
+
+    private static final List<ConfigKey> EXTENSIONS =
+            List.of(
+                    FILTER,
+                    SHARE_MAX_PENDING_RECORDS,
+                    SHARE_RETRY_BACKOFF_MS,
+                    SHARE_RETRY_BACKOFF_MAX_MS,
+                    SHARE_ORDERING,
+                    DEAD_LETTER_PRINCIPAL);
 
     private static final Map<String, String> KAFKA_DEFAULTS =
             Map.of(
@@ -264,6 +277,11 @@ public final class GroupConfigKeys {
 
     private static ConfigKey unused(String name, int min, int defaultValue) {
         return number(name, min, Integer.MAX_VALUE, defaultValue, UNUSED);
+    }
+
+    private static ConfigKey unusedText(String name, String defaultValue) {
+        var type = new ConfigKey.Type.Regex(".{0,1024}", "at most 1,024 characters");
+        return text(name, type, defaultValue, UNUSED);
     }
 
     private static ConfigKey text(
@@ -295,6 +313,11 @@ public final class GroupConfigKeys {
                 || name.startsWith("errors.deadletterqueue.")
                 || name.equals(SHARE_ORDERING.name())
                 || name.equals(SHARE_MAX_PENDING_RECORDS.name());
+    }
+
+    /// Returns whether this is a key of groups that Kafka does not have.
+    public static boolean isExtension(String name) {
+        return EXTENSIONS.stream().anyMatch(key -> key.name().equals(name));
     }
 
     /// Returns the default for Kafka's consumers, or empty if it equals the key's default, which is

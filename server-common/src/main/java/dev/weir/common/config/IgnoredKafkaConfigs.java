@@ -21,6 +21,8 @@ import java.util.TreeMap;
 final class IgnoredKafkaConfigs {
 
     private static final long UNLIMITED = Long.MAX_VALUE;
+    private static final int MAX_DECOMPRESSED_BATCH_BYTES = 64 * 1024 * 1024;
+    private static final int KAFKA_MAX_RECORD_BYTES = Integer.MAX_VALUE - 8;
     private static final List<String> BOOLEANS = List.of("true", "false");
 
     /// Possessive, because `java.util.regex` otherwise recurses once for each list element.
@@ -75,6 +77,18 @@ final class IgnoredKafkaConfigs {
                 number(0, UNLIMITED),
                 "60000",
                 "A segment's files are deleted after the last read of them has finished.");
+        addTopicKey(
+                "max.decompressed.message.bytes",
+                number(MAX_DECOMPRESSED_BATCH_BYTES, KAFKA_MAX_RECORD_BYTES),
+                String.valueOf(KAFKA_MAX_RECORD_BYTES),
+                "No batch may exceed 64 MiB after decompression. A lower limit is not supported.");
+        for (var lag : Map.of("ms", "0", "bytes", "-1").entrySet()) {
+            addTopicKey(
+                    "remote.copy.lag." + lag.getKey(),
+                    number(-1, UNLIMITED),
+                    lag.getValue(),
+                    "Segments are uploaded without a delay.");
+        }
         for (var side : List.of("leader", "follower")) {
             addTopicKey(
                     side + ".replication.throttled.replicas",

@@ -106,14 +106,12 @@ record DescribeConfigsHandler(KafkaClusterView node)
                 value.isDynamic());
     }
 
-    /// Omits keys that Kafka lacks and that need a feature level, unless they are set. Some tools
-    /// write back every entry, which would fail at a lower level.
+    /// Omits the keys of groups that Kafka lacks, unless they are set.
     private static List<DescribeConfigsResourceResult> withoutUnsetExtensions(
             List<DescribeConfigsResourceResult> entries) {
         entries.removeIf(
                 entry ->
-                        (entry.name().equals(GroupConfigKeys.FILTER.name())
-                                        || GroupConfigKeys.requiresShareGroups(entry.name()))
+                        GroupConfigKeys.isExtension(entry.name())
                                 && entry.configSource() == sourceId(Source.DEFAULT));
         return entries;
     }
@@ -138,7 +136,7 @@ record DescribeConfigsHandler(KafkaClusterView node)
                 entries.add(entry(unset, key.name()));
             }
         }
-        return withoutUnsetExtensions(entries);
+        return entries;
     }
 
     private static List<DescribeConfigsResourceResult> ofBroker(

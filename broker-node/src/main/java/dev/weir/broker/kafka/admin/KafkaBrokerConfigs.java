@@ -90,6 +90,8 @@ final class KafkaBrokerConfigs {
                     same("default.replication.factor", INT),
                     fixed("unclean.leader.election.enable", BOOLEAN, "false"),
                     fixed("compression.type", STRING, "producer"),
+                    fixed("errors.deadletterqueue.auto.create.topics.enable", BOOLEAN, "false"),
+                    fixed("errors.deadletterqueue.topic.name.prefix", STRING, ""),
                     fixed("process.roles", LIST, "broker,controller"),
                     fixed(AUTHORIZER, STRING, ""),
                     of("log.message.timestamp.type", STRING, "message.timestamp.type"),

@@ -78,8 +78,10 @@ enum KafkaConfigType {
                 : Stream.of(list.split(",")).map(String::strip).distinct().toList();
     }
 
-    /// Returns whether a topic key is a list, and so supports `APPEND` and `SUBTRACT`.
+    /// Returns whether a topic or group key is a list, and so supports `APPEND` and `SUBTRACT`.
     static boolean isList(String name) {
-        return name.equals(ConfigKeys.CLEANUP_POLICY.name()) || name.endsWith("throttled.replicas");
+        return name.equals(ConfigKeys.CLEANUP_POLICY.name())
+                || name.endsWith("throttled.replicas")
+                || name.endsWith("assignment.tags");
     }
 }

@@ -68,7 +68,7 @@ public final class FeatureGate {
         if (key.equals(GroupConfigKeys.FILTER.name())) {
             return require(image, FeatureLevels.GROUP_FILTERS_LEVEL, "a group filter");
         }
-        if (GroupConfigKeys.requiresShareGroups(key)) {
+        if (GroupConfigKeys.requiresShareGroups(key) && !isKafkaKeyWithDefault(key, value)) {
             return require(image, FeatureLevels.SHARE_GROUPS_LEVEL, "the setting " + key);
         }
         if (SchemaConfigKeys.contains(key)) {
@@ -80,6 +80,15 @@ public final class FeatureGate {
         return ConfigKeys.isClamped(key, value)
                 ? require(image, FeatureLevels.KAFKA_COMPATIBILITY_LEVEL, key + "=" + value)
                 : Optional.empty();
+    }
+
+    /// Some of Kafka's tools write back every setting that was described to them.
+    private static boolean isKafkaKeyWithDefault(String name, String value) {
+        return !GroupConfigKeys.isExtension(name)
+                && ConfigKeys.key(name)
+                        .or(() -> GroupConfigKeys.key(name))
+                        .filter(key -> key.defaultText().equals(value))
+                        .isPresent();
     }
 
     /// Returns a rejection if a registered broker, running or down, does not support `level`.

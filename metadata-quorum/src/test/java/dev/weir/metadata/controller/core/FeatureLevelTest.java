@@ -96,6 +96,19 @@ class FeatureLevelTest {
     }
 
     @Test
+    void describedDefaultsOfShareGroupSettingsCanBeWrittenBackAtAnyLevel() {
+        var image = cluster(11);
+        var context =
+                ControllerFixtures.allLive(image.with(records(finalizeUpgrade(image, 10, false))));
+        var changes =
+                Map.of(
+                        "errors.deadletterqueue.topic.name", Optional.of(""),
+                        "errors.deadletterqueue.copy.record.enable", Optional.of("true"));
+
+        assertThat(AlterConfigsDecider.validate(GROUP, new TreeMap<>(changes), context)).isEmpty();
+    }
+
+    @Test
     void finalizationIsRejectedWhileAClientsTopicHasTheNameOfTheRegistry() {
         var image =
                 cluster(12)
