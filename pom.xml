@@ -81,7 +81,7 @@
          the CPU time. A smaller code cache or metaspace causes full collections, which pause all nodes in the JVM.
          every.jvm explains the number of carrier threads.
          The last option makes JUnit fail for a test that it cannot run, such as a private method. -->
-    <weir.jvm>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+EnableDynamicAgentLoading -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m -XX:MetaspaceSize=256m -Djdk.virtualThreadScheduler.parallelism=64 -Djunit.platform.discovery.issue.severity.critical=WARNING</weir.jvm>
+    <weir.jvm>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+EnableDynamicAgentLoading -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m -XX:MetaspaceSize=256m -Djdk.virtualThreadScheduler.parallelism=64 -Djunit.platform.discovery.issue.severity.critical=WARNING -Daws.disableEc2Metadata=true</weir.jvm>
     <!-- Further options for the JVM of the integration tests. -->
     <weir.it.jvm/>
     <!-- Set by ./mvnw. -->
@@ -536,6 +536,66 @@
       </dependency>
       <dependency>
         <groupId>software.amazon.awssdk</groupId>
+        <artifactId>sso</artifactId>
+        <version>${aws-sdk.version}</version>
+        <exclusions>
+          <!-- Requests use url-connection-client. -->
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>netty-nio-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache5-client</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>ssooidc</artifactId>
+        <version>${aws-sdk.version}</version>
+        <exclusions>
+          <!-- Requests use url-connection-client. -->
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>netty-nio-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache5-client</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>signin</artifactId>
+        <version>${aws-sdk.version}</version>
+        <exclusions>
+          <!-- Requests use url-connection-client. -->
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>netty-nio-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache5-client</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
         <artifactId>url-connection-client</artifactId>
         <version>${aws-sdk.version}</version>
       </dependency>
@@ -632,6 +692,9 @@
               <include>**/*Test.java</include>
             </includes>
             <argLine>@{argLine} ${weir.jvm}</argLine>
+            <environmentVariables>
+              <AWS_EC2_METADATA_DISABLED>true</AWS_EC2_METADATA_DISABLED>
+            </environmentVariables>
             <trimStackTrace>false</trimStackTrace>
             <groups>${weir.test.groups}</groups>
             <excludedGroups>${weir.test.excludedGroups}</excludedGroups>
@@ -643,6 +706,9 @@
           <version>3.6.1</version>
           <configuration>
             <argLine>@{argLine} ${weir.jvm} ${weir.it.jvm}</argLine>
+            <environmentVariables>
+              <AWS_EC2_METADATA_DISABLED>true</AWS_EC2_METADATA_DISABLED>
+            </environmentVariables>
             <trimStackTrace>false</trimStackTrace>
             <groups>${weir.test.groups}</groups>
             <excludedGroups>${weir.test.excludedGroups}</excludedGroups>
