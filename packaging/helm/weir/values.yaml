@@ -65,7 +65,7 @@ resources:
   limits:
     memory: 2Gi
 
-# The service NAME-bootstrap, which gives clients one address.
+# The service NAME-bootstrap, which gives Kafka and gRPC clients one address. It includes unready pods.
 service:
   type: ClusterIP
   annotations: {}
@@ -76,6 +76,19 @@ service:
   externalTrafficPolicy: ""
   # Allows NodePort and LoadBalancer although the client port does not require TLS. Everyone who can reach the service
   # then has full access.
+  allowInsecure: false
+
+# The service for clients of the schema registry, many of which do not retry. It includes only ready pods. It leads to
+# the same port as the service above, and its values have the same meaning.
+registryService:
+  # The default is NAME-registry.
+  name: ""
+  type: ClusterIP
+  annotations: {}
+  nodePort: 0
+  loadBalancerSourceRanges: []
+  loadBalancerClass: ""
+  externalTrafficPolicy: ""
   allowInsecure: false
 
 # Weir needs no permissions in the Kubernetes API.
@@ -116,6 +129,7 @@ networkPolicy:
 
 # With OnDelete, you replace the pods yourself after a change.
 updateStrategy: RollingUpdate
+# The time that a node has to shut down. The pod gets 5 seconds more, in which it first leaves the registry's service.
 terminationGracePeriodSeconds: 60
 
 # Only the timing can be changed, so that a node is never restarted for being unready.

@@ -13,7 +13,7 @@
     {{- $added = append $added $address }}
   {{- end }}
 {{- end }}
-{{- with .Values.clusterId }}
+{{- with include "weir.clusterId" . }}
 cluster.id: {{ quote . }}
 {{- end }}
 cluster.initial.nodes: {{ join "," $initial | quote }}
@@ -22,7 +22,7 @@ cluster.bootstrap: {{ join "," . | quote }}
 {{- end }}
 internal.advertised.address: "{{ $name }}-$(WEIR_NODE_ID).{{ $domain }}:9402"
 metrics.address: "0.0.0.0:9403"
-console.allowed.hosts: {{ include "weir.bootstrapHost" . | quote }}
+console.allowed.hosts: "{{ include "weir.bootstrapHost" . }},{{ include "weir.registryHost" . }}"
 # Always set, so that a source in envFrom, which the chart cannot read, does not change it.
 insecure.listeners: "false"
 {{- if .Values.tls.enabled }}

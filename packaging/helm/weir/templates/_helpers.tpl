@@ -53,3 +53,29 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- define "weir.bootstrapHost" -}}
 {{ include "weir.fullname" . }}-bootstrap.{{ include "weir.namespace" . }}.svc
 {{- end }}
+
+{{- define "weir.registryName" -}}
+{{ (.Values.registryService).name | default (printf "%s-registry" (include "weir.fullname" .)) }}
+{{- end }}
+
+{{- define "weir.registryHost" -}}
+{{ include "weir.registryName" . }}.{{ include "weir.namespace" . }}.svc
+{{- end }}
+
+{{/*
+The cluster id for the pods, or nothing if the nodes generate it. Earlier charts derived an id from the name. A release
+that has this id keeps it, because its image may be one that does not start without an id.
+*/}}
+{{- define "weir.clusterId" -}}
+{{- if .Values.clusterId }}
+  {{- .Values.clusterId }}
+{{- else }}
+  {{- $derived := regexReplaceAll "^(.{8})(.{4})(.{4})(.{4})(.{12}).*" (include "weir.domain" . | sha256sum) "$1-$2-$3-$4-$5" }}
+  {{- $installed := lookup "apps/v1" "StatefulSet" (include "weir.namespace" .) (include "weir.fullname" .) }}
+  {{- range dig "spec" "template" "spec" "containers" list $installed }}
+    {{- if and (eq .name "weir") (has (dict "name" "WEIR_CLUSTER_ID" "value" $derived) (.env | default list)) }}
+      {{- $derived }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- end }}

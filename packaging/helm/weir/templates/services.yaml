@@ -15,27 +15,33 @@ spec:
     - {name: quorum, port: 9401}
     - {name: internal, port: 9402}
     - {name: metrics, port: 9403}
+{{- range $key, $name := dict "service" (printf "%s-bootstrap" (include "weir.fullname" .)) "registryService" (include "weir.registryName" .) }}
+{{- $service := get $.Values $key | default dict }}
 ---
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ include "weir.fullname" . }}-bootstrap
-  namespace: {{ include "weir.namespace" . | quote }}
-  labels: {{- include "weir.labels" . | nindent 4 }}
-  annotations: {{ toJson .Values.service.annotations }}
+  name: {{ quote $name }}
+  namespace: {{ include "weir.namespace" $ | quote }}
+  labels: {{- include "weir.labels" $ | nindent 4 }}
+  annotations: {{ $service.annotations | default dict | toJson }}
 spec:
-  type: {{ .Values.service.type }}
-  {{- range $key, $value := pick .Values.service "loadBalancerSourceRanges" "loadBalancerClass" "externalTrafficPolicy" }}
+  type: {{ $service.type | default "ClusterIP" }}
+  {{- range $field, $value := pick $service "loadBalancerSourceRanges" "loadBalancerClass" "externalTrafficPolicy" }}
   {{- if $value }}
-  {{ $key }}: {{ toJson $value }}
+  {{ $field }}: {{ toJson $value }}
   {{- end }}
   {{- end }}
-  # A node that is not ready usually still serves clients. One offline partition must not empty this service.
+  {{- if eq $key "service" }}
+  # Kafka and gRPC clients retry, and an unready node usually serves them. One offline partition must not empty this
+  # service.
   publishNotReadyAddresses: true
-  selector: {{- include "weir.selectorLabels" . | nindent 4 }}
+  {{- end }}
+  selector: {{- include "weir.selectorLabels" $ | nindent 4 }}
   ports:
     - name: client
       port: 9400
-      {{- with .Values.service.nodePort }}
+      {{- with $service.nodePort }}
       nodePort: {{ . }}
       {{- end }}
+{{- end }}

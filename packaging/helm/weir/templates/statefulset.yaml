@@ -1,4 +1,5 @@
 {{- $scheme := include "weir.metricsScheme" . | upper }}
+{{- $stopDelaySeconds := 5 }}
 {{- $zones := .Values.zones | default dict }}
 {{- $affinity := .Values.affinity | default dict | deepCopy }}
 {{- if .Values.requireSeparateHosts }}
@@ -37,7 +38,7 @@ spec:
     spec:
       serviceAccountName: {{ include "weir.serviceAccountName" . }}
       automountServiceAccountToken: {{ (.Values.serviceAccount).automountToken | default false }}
-      terminationGracePeriodSeconds: {{ .Values.maintenance | ternary 1 (.Values.terminationGracePeriodSeconds | default 60) }}
+      terminationGracePeriodSeconds: {{ .Values.maintenance | ternary 1 (.Values.terminationGracePeriodSeconds | default 60 | add $stopDelaySeconds) }}
       securityContext: {{- toYaml .Values.podSecurityContext | nindent 8 }}
       imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
       priorityClassName: {{ .Values.priorityClassName | quote }}
@@ -74,6 +75,12 @@ spec:
           {{- if .Values.maintenance }}
           command: [sleep, infinity]
           {{- else }}
+          # Kubernetes stops a pod while it removes the pod from the registry's service. The node keeps serving until
+          # the workers have learned of the removal. The hook "sleep" would need Kubernetes 1.30.
+          lifecycle:
+            preStop:
+              exec:
+                command: [sleep, {{ quote $stopDelaySeconds }}]
           # These two probes restart the container, so neither may depend on other nodes, as readiness does.
           # They use HTTP because the kubelet's gRPC probes cannot use TLS.
           startupProbe:

@@ -9,16 +9,22 @@
   {{- end }}
 {{- end }}
 
-{{- if and (ne .Values.service.type "ClusterIP") (include "weir.isClientPortInsecure" .) (not .Values.service.allowInsecure) }}
-  {{- fail (printf "service.type=%s exposes a client port without TLS, so everyone who can reach it has full access: set tls.enabled=true and remove the client listener from insecure.listeners, or accept this with service.allowInsecure=true" .Values.service.type) }}
+{{- range $key := list "service" "registryService" }}
+  {{- $service := get $.Values $key | default dict }}
+  {{- $type := $service.type | default "ClusterIP" }}
+  {{- if and (ne $type "ClusterIP") (include "weir.isClientPortInsecure" $) (not $service.allowInsecure) }}
+    {{- fail (printf "%s.type=%s exposes a client port without TLS, so everyone who can reach it has full access: set tls.enabled=true and remove the client listener from insecure.listeners, or accept this with %s.allowInsecure=true" $key $type $key) }}
+  {{- end }}
+  {{- if and $service.nodePort (eq $type "ClusterIP") }}
+    {{- fail (printf "%s.nodePort has no effect with %s.type=ClusterIP: use NodePort or LoadBalancer, or remove it" $key $key) }}
+  {{- end }}
+  {{- if and $service.loadBalancerSourceRanges (ne $type "LoadBalancer") }}
+    {{- fail (printf "%s.loadBalancerSourceRanges does not restrict %s.type=%s: use LoadBalancer, or networkPolicy.clientsFrom" $key $key $type) }}
+  {{- end }}
 {{- end }}
 
-{{- if and .Values.service.nodePort (eq .Values.service.type "ClusterIP") }}
-  {{- fail "service.nodePort has no effect with service.type=ClusterIP: use NodePort or LoadBalancer, or remove it" }}
-{{- end }}
-
-{{- if and .Values.service.loadBalancerSourceRanges (ne .Values.service.type "LoadBalancer") }}
-  {{- fail (printf "service.loadBalancerSourceRanges does not restrict service.type=%s: use LoadBalancer, or networkPolicy.clientsFrom" .Values.service.type) }}
+{{- if has (include "weir.registryName" .) (list (include "weir.fullname" .) (printf "%s-bootstrap" (include "weir.fullname" .))) }}
+  {{- fail (printf "registryService.name=%s is the name of another service of this chart: choose a different one" (include "weir.registryName" .)) }}
 {{- end }}
 
 {{- $metrics := get (include "weir.variables" . | fromYaml).WEIR_METRICS_ADDRESS "value" }}

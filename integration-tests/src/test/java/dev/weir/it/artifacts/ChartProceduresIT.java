@@ -224,7 +224,8 @@ class ChartProceduresIT {
 
     private void createCertificates(String... hosts) {
         weirOnHost(
-                "cluster init --certificates-only --extra-names weir-bootstrap.default.svc --hosts "
+                "cluster init --certificates-only --extra-names"
+                        + " weir-bootstrap.default.svc,weir-registry.default.svc --hosts "
                         + String.join(",", hosts)
                         + " --out");
     }

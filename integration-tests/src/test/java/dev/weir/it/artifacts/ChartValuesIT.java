@@ -5,6 +5,8 @@ import static dev.weir.it.artifacts.RenderedChart.yaml;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+
 import dev.weir.it.ShellCommand;
 
 import org.junit.jupiter.api.Tag;
@@ -45,8 +47,10 @@ class ChartValuesIT {
                         "{weir: {enabled: true}, audit: {enabled: false}, global: {a: b}}");
         var second = RenderedChart.of("shop", parent.toString(), "weir: {enabled: false}");
 
-        assertThat(metadata(first, "name")).containsOnly("shop-weir", "shop-weir-bootstrap");
-        assertThat(metadata(second, "name")).containsOnly("shop-audit", "shop-audit-bootstrap");
+        assertThat(metadata(first, "name"))
+                .containsOnly("shop-weir", "shop-weir-bootstrap", "shop-weir-registry");
+        assertThat(metadata(second, "name"))
+                .containsOnly("shop-audit", "shop-audit-bootstrap", "shop-audit-registry");
         assertThat(first.text()).contains("shop-weir-3-tls", "3@shop-weir-3.shop-weir.default.svc");
         assertThat(first.spec("StatefulSet").path("selector"))
                 .isNotEqualTo(second.spec("StatefulSet").path("selector"));
@@ -62,12 +66,40 @@ class ChartValuesIT {
     void overridesApplyToObjectsAndAddresses(String values, String name, String namespace) {
         var chart = RenderedChart.of("shop", RenderedChart.DIRECTORY, values);
 
-        assertThat(metadata(chart, "name")).containsOnly(name, name + "-bootstrap");
+        assertThat(metadata(chart, "name"))
+                .containsOnly(name, name + "-bootstrap", name + "-registry");
         assertThat(metadata(chart, "namespace")).containsOnly(namespace);
         assertThat(chart.environment(2))
                 .containsEntry(
                         "WEIR_INTERNAL_ADVERTISED_ADDRESS",
-                        "%s-2.%s.%s.svc:9402".formatted(name, name, namespace));
+                        "%s-2.%s.%s.svc:9402".formatted(name, name, namespace))
+                .containsEntry(
+                        "WEIR_CONSOLE_ALLOWED_HOSTS",
+                        "%1$s-bootstrap.%2$s.svc,%1$s-registry.%2$s.svc"
+                                .formatted(name, namespace));
+    }
+
+    @Test
+    void registryServiceHasItsOwnValues() {
+        var chart =
+                RenderedChart.of(
+                        "registryService: {name: schemas, type: NodePort, nodePort: 30941}");
+
+        assertThat(service(chart, "schemas").at("/ports/0/nodePort").asInt()).isEqualTo(30941);
+        assertThat(service(chart, "weir-bootstrap").path("type").asText()).isEqualTo("ClusterIP");
+        assertThat(chart.environment(1).get("WEIR_CONSOLE_ALLOWED_HOSTS"))
+                .endsWith(",schemas.default.svc");
+    }
+
+    /// A pod that stops at once still receives connections for a moment, as in
+    /// <https://github.com/kubernetes/kubernetes/issues/43576>.
+    @Test
+    void podWaitsBeforeItStopsWithoutShorteningTheShutdown() {
+        var chart = RenderedChart.of("terminationGracePeriodSeconds: 20");
+
+        assertThat(chart.container().at("/lifecycle/preStop/exec"))
+                .isEqualTo(yaml("command: [sleep, '5']"));
+        assertThat(chart.pod().path("terminationGracePeriodSeconds").asInt()).isEqualTo(25);
     }
 
     @Test
@@ -94,11 +126,14 @@ class ChartValuesIT {
     void exposingAClientPortWithoutTlsNeedsConsent(String insecure) {
         assertThat(RenderedChart.of(insecure).text()).contains("type: ClusterIP");
         for (var type : List.of("NodePort", "LoadBalancer")) {
-            var exposed = insecure + "\nservice:\n  type: " + type;
+            for (var service : List.of("service", "registryService")) {
+                var exposed = "%s\n%s:\n  type: %s".formatted(insecure, service, type);
 
-            assertThat(RenderedChart.errorOf(exposed)).contains("service.allowInsecure=true");
-            assertThat(RenderedChart.of(exposed + "\n  allowInsecure: true").text())
-                    .contains("type: " + type);
+                assertThat(RenderedChart.errorOf(exposed))
+                        .contains(service + ".allowInsecure=true");
+                assertThat(RenderedChart.of(exposed + "\n  allowInsecure: true").text())
+                        .contains("type: " + type);
+            }
         }
     }
 
@@ -115,6 +150,8 @@ class ChartValuesIT {
                     livenessProbe: {httpGet: {path: /health/readiness}}   | httpGet
                     service: {nodePort: 30940}                            | has no effect
                     service: {loadBalancerSourceRanges: [10.0.0.0/8]}     | does not restrict
+                    registryService: {nodePort: 30941}                    | has no effect
+                    registryService: {name: weir-bootstrap}               | another service
                     serviceMonitor: {enabled: true}                       | profileSecret
                     replicas: 1                                           | initialVoters=1
                     """)
@@ -197,7 +234,7 @@ class ChartValuesIT {
                         podDisruptionBudget: {enabled: false}
                         extraObjects: [{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}]
                         """);
-        var bootstrap = chart.objects("Service").getLast().path("spec");
+        var bootstrap = service(chart, "weir-bootstrap");
 
         assertThat(bootstrap.at("/ports/0/nodePort").asInt()).isEqualTo(30940);
         assertThat(bootstrap.at("/loadBalancerSourceRanges/0").asText()).isEqualTo("10.0.0.0/8");
@@ -239,10 +276,18 @@ class ChartValuesIT {
                 {commonLabels: null, serviceAccount: null, serviceMonitor: null, affinity: null,
                  podDisruptionBudget: null, terminationGracePeriodSeconds: null, nameOverride: null,
                  startupProbe: null, livenessProbe: null, readinessProbe: null,
-                 securityContext: null}
+                 securityContext: null, registryService: null}
                 """;
 
         assertThat(RenderedChart.of(earlier)).isEqualTo(RenderedChart.of("{}"));
+    }
+
+    private static JsonNode service(RenderedChart chart, String name) {
+        return chart.objects("Service").stream()
+                .filter(each -> each.at("/metadata/name").asText().equals(name))
+                .findFirst()
+                .orElseThrow()
+                .path("spec");
     }
 
     private static List<String> metadata(RenderedChart chart, String path) {
