@@ -172,8 +172,9 @@ final class PatternTranslator {
         int members = 0;
         while (!skip("]")) {
             if (skip(CLASS_ESCAPE)) {
-                members += token.group().equalsIgnoreCase("\\s") ? 10 : 1;
-                text.append(classEscape());
+                String escape = classEscape();
+                members += escapeMembers(escape);
+                text.append(escape);
             } else {
                 members++;
                 text.append(literal(character()));
@@ -187,9 +188,20 @@ final class PatternTranslator {
         return text.append(']').toString();
     }
 
-    /// Returns the members of the class escape that was just read, without brackets.
+    /// Counts the ranges and properties of a translated class escape.
+    private static int escapeMembers(String escape) {
+        return escape.split("(?<!-)\\\\", -1).length - 1;
+    }
+
+    /// Returns the class escape that was just read, in the form that it has inside brackets.
     private String classEscape() {
         String property = token.group(2);
+        String defined = property == null ? null : UnicodeProperties.characterClass(property);
+        if (defined != null) {
+            // RE2 would misread a nested class, so it gets an escape that it rejects.
+            plain.append("\\k");
+            return token.group(1).equals("P") ? "[^" + defined + "]" : defined;
+        }
         if (property != null && property.length() > 2 && !property.matches("(Is|In|.*=).*")) {
             return "\\" + token.group(1) + "{Is" + property + "}";
         }

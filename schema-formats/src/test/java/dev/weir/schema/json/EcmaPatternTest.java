@@ -49,6 +49,45 @@ class EcmaPatternTest {
         assertThat(find(pattern, other)).isFalse();
     }
 
+    /// Validators often lack these escapes: https://github.com/zaggino/z-schema/issues/298
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = ';',
+            textBlock =
+                    """
+                    Regional_Indicator ; 🇩 ; D
+                    RI ; 🇩 ; 😀
+                    ExtPict ; 😀 ; 1
+                    Uppercase_Letter ; É ; é
+                    General_Category=Decimal_Number ; ٣ ; a
+                    Initial_Punctuation ; « ; »
+                    Script=Greek ; α ; a
+                    Hex_Digit ; f ; ٣
+                    ASCII ; a ; é
+                    ID_Start ; é ; 1
+                    XID_Continue ; 1 ; ゛
+                    Dash ; − ; _
+                    """)
+    void knowsUnicodePropertiesOfEcma(String property, String member, String other) {
+        for (String form : List.of("\\p{%s}", "[!\\p{%s}]", "[^\\P{%s}]", "(?!\\P{%s}).")) {
+            String pattern = "^" + form.formatted(property) + "$";
+
+            assertThat(find(pattern, member)).as(pattern).isTrue();
+            assertThat(find(pattern, other)).as(pattern).isFalse();
+        }
+    }
+
+    @Test
+    void matchesEmojiAsZodDoes() {
+        String pattern =
+                "^(?=[\\s\\S]*[\\p{Extended_Pictographic}\\p{Regional_Indicator}\\u20E3])"
+                        + "[\\p{Extended_Pictographic}\\p{Emoji_Component}]+$";
+
+        assertThat(List.of("😀", "🇩🇪", "😀🇩🇪".repeat(1_000)))
+                .allMatch(text -> find(pattern, text));
+        assertThat(List.of("", "1", "😀a")).noneMatch(text -> find(pattern, text));
+    }
+
     @Test
     void decidesPatternsWithoutLookaroundInLinearTime() {
         assertThat(find("^(.*a){12}$", "a".repeat(200) + "b")).isFalse();
