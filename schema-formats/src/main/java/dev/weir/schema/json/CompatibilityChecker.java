@@ -258,12 +258,20 @@ final class CompatibilityChecker {
                         .filter(candidate -> hasMember(writer, candidate))
                         .findFirst()
                         .orElse(null);
+        List<Violation> closest = List.of();
         for (int i = 0; match == null && i < candidates.size(); i++) {
-            match = check(candidates.get(i), writer).isEmpty() ? candidates.get(i) : null;
+            List<Violation> violations = check(candidates.get(i), writer);
+            if (violations.isEmpty()) {
+                match = candidates.get(i);
+            } else if (closest.isEmpty() || violations.size() < closest.size()) {
+                closest = violations;
+            }
         }
         if (match == null) {
+            // The candidate with the fewest violations is probably the one that was edited.
             int type = writer.types();
-            return List.of(
+            var violations = new ArrayList<>(closest);
+            violations.add(
                     new Violation(
                             pointer,
                             candidates.isEmpty()
@@ -275,6 +283,7 @@ final class CompatibilityChecker {
                                             + " that the writer's schema allows.",
                             "Keep each alternative of the writer's schema, and change it only"
                                     + " compatibly."));
+            return Violation.limit(violations);
         }
         if (union == Applicator.ONE_OF) {
             Pointer matched = match.pointer;

@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 
 /// The values that a writer can produce at one location: those that match all of some subschemas
 /// and none of some others. Not thread-safe.
@@ -45,7 +46,8 @@ final class ValueSet {
 
     private final WorkBudget budget;
     private int types = TypeMasks.ALL;
-    private @Nullable Map<String, String> discriminators;
+    private @Nullable Map<String, String> constantProperties;
+    private @Nullable Map<String, String> constantItems;
 
     ValueSet(Collection<Subschema> schemas, WorkBudget budget) {
         this.budget = budget;
@@ -192,16 +194,16 @@ final class ValueSet {
     }
 
     /// Returns true only if the sets have no common value. This quick test looks at the types, and
-    /// at required properties with a constant value.
+    /// at required properties or items with a constant value.
     boolean differsInTypeOrDiscriminator(ValueSet other) {
         budget.spend(1);
         int common = types & other.types;
-        if (common != TypeMasks.OBJECT) {
+        if (common != TypeMasks.OBJECT && common != TypeMasks.ARRAY) {
             return common == 0;
         }
-        for (var own : discriminators().entrySet()) {
+        for (var own : discriminators(common).entrySet()) {
             budget.spend(JsonValues.steps(own.getKey()) + JsonValues.steps(own.getValue()));
-            if (!other.discriminators()
+            if (!other.discriminators(common)
                     .getOrDefault(own.getKey(), own.getValue())
                     .equals(own.getValue())) {
                 return true;
@@ -210,19 +212,49 @@ final class ValueSet {
         return false;
     }
 
-    private Map<String, String> discriminators() {
-        if (discriminators == null) {
-            var found = new HashMap<String, String>();
-            for (String name : requiredNames()) {
-                for (Subschema schema : new ValueSet(property(name), budget).members) {
-                    if (schema.values != null && schema.values.size() == 1) {
-                        found.put(name, schema.values.keySet().iterator().next());
-                    }
+    /// Returns the constants that every object or array has, by property name or by index.
+    private Map<String, String> discriminators(int type) {
+        if (type == TypeMasks.ARRAY) {
+            if (constantItems == null) {
+                constantItems = constants(requiredIndexes(), this::prefixItem);
+            }
+            return constantItems;
+        }
+        if (constantProperties == null) {
+            constantProperties = constants(requiredNames(), this::property);
+        }
+        return constantProperties;
+    }
+
+    private Map<String, String> constants(
+            Collection<String> keys, Function<String, List<Subschema>> schemas) {
+        var found = new HashMap<String, String>();
+        for (String key : keys) {
+            for (Subschema schema : new ValueSet(schemas.apply(key), budget).members) {
+                if (schema.values != null && schema.values.size() == 1) {
+                    found.put(key, schema.values.keySet().iterator().next());
                 }
             }
-            discriminators = found;
         }
-        return discriminators;
+        return found;
+    }
+
+    private List<Subschema> prefixItem(String index) {
+        return collect(member -> List.of(member.item(Integer.parseInt(index))));
+    }
+
+    /// Returns the indexes of a tuple's declared items that every array has.
+    private List<String> requiredIndexes() {
+        BigDecimal minItems = limit(Bound.MIN_ITEMS);
+        budget.spend(members.size());
+        int declared =
+                members.stream()
+                        .mapToInt(member -> member.all(Applicator.PREFIX_ITEMS).size())
+                        .max()
+                        .orElse(0);
+        return IntStream.range(0, minItems == null ? 0 : Math.min(declared, minItems.intValue()))
+                .mapToObj(Integer::toString)
+                .toList();
     }
 
     Set<String> requiredNames() {

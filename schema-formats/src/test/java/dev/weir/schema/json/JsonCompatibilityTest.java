@@ -24,6 +24,35 @@ class JsonCompatibilityTest {
         assertThat(compare(wide, narrow)).extracting(Incompatibility::rule).contains(rule);
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{anyOf:[{items:[{const:'delete'}],minItems:2},{items:[{const:'insert'},MODEL],minItems:2}]}",
+                "{oneOf:[{items:[{const:'delete'}],minItems:2},{items:[{const:'insert'},MODEL],minItems:2}]}",
+                "{anyOf:[{required:['a','b']},{properties:{row:MODEL}}]}"
+            })
+    void refusalNamesThePropertyInsideAnAlternative(String template) throws Exception {
+        var writer = template.replace("MODEL", "{properties:{}}");
+        var reader = template.replace("MODEL", "{properties:{flags:{type:'object'}}}");
+
+        var first = TestSchemas.compare(writer, reader).getFirst();
+
+        assertThat(first.path()).contains("Of/1/").endsWith("/properties/flags");
+        assertThat(first.rule()).isEqualTo("PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL");
+    }
+
+    @Test
+    void constantItemSeparatesTuplesOnlyIfItIsRequired() throws Exception {
+        var tuple = "{type:'array',items:[{const:%d}],minItems:%d}";
+
+        for (int minItems : new int[] {0, 1}) {
+            var first = tuple.formatted(1, minItems);
+            var both = "{oneOf:[" + first + "," + tuple.formatted(2, minItems) + "]}";
+
+            assertThat(TestSchemas.compare(first, both)).hasSize(1 - minItems);
+        }
+    }
+
     private static String closed(String properties) {
         return "{type:'object',additionalProperties:false,properties:{" + properties + "}}";
     }
