@@ -177,6 +177,28 @@ class UpgradeCommandTest {
         }
     }
 
+    /// A coordinator of release 0.1.0 finds a schema only by its stored text.
+    @Test
+    void draftOfAJsonSchemaIsInferredOnlyAfterTheUpgrade(@TempDir Path files) throws IOException {
+        var tuple = Files.writeString(files.resolve("a.schema.json"), "{\"prefixItems\":[false]}");
+        try (var node = TestCluster.singleNode(directory)) {
+            run(node, "topic create orders").succeeded();
+            node.restart(
+                    () ->
+                            editSnapshot(
+                                    node, image -> withLevel(image, FeatureLevels.LEVEL_14 - 1)));
+            var registered = run(node, "schema register early " + tuple).succeeded();
+
+            run(node, "cluster upgrade --finalize --yes").succeeded();
+
+            assertThat(run(node, "schema register early " + tuple).succeeded())
+                    .isEqualTo(registered);
+            assertThat(run(node, "schema get early").succeeded()).doesNotContain("2020-12");
+            run(node, "schema register late " + tuple).succeeded();
+            assertThat(run(node, "schema get late").succeeded()).contains("2020-12");
+        }
+    }
+
     private static boolean offersShareFetch(TestNode node) {
         try (var kafka = new RawKafkaClient(node.node().port(), InetAddress.getLoopbackAddress())) {
             var response =

@@ -10,4 +10,11 @@ package dev.weir.schema;
 /// @param rule the name of the violated rule, such as `READER_FIELD_MISSING_DEFAULT_VALUE`
 /// @param description the difference, as a sentence
 /// @param advice a way to make the change compatible, as a sentence
-public record Incompatibility(String path, String rule, String description, String advice) {}
+public record Incompatibility(String path, String rule, String description, String advice) {
+
+    /// Returns false for a change that only an explicit check reports. Debezium changes a column's
+    /// time unit when the table changes, and a refusal would stop the connector.
+    public boolean preventsRegistration() {
+        return !rule.equals("CONNECT_LOGICAL_TYPE_MISMATCH");
+    }
+}

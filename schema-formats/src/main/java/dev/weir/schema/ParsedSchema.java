@@ -3,6 +3,7 @@ package dev.weir.schema;
 
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 
 /// A valid schema whose references are resolved. Immutable and thread-safe.
 ///
@@ -27,6 +28,12 @@ public interface ParsedSchema {
     /// before a nested message, whose index they therefore change. The normalized text has none.
     default List<String> countedMapEntries() {
         return List.of();
+    }
+
+    /// Returns the canonical text with `$schema` added, if this is a JSON schema that lacks it and
+    /// needs draft 2020-12. This object itself follows draft 7, and ignores the newer constraints.
+    default Optional<String> textWithInferredDraft() {
+        return Optional.empty();
     }
 
     /// Returns the text for `format=serialized`: a `FileDescriptorProto` in Base64 for Protobuf,

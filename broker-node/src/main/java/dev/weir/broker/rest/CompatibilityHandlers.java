@@ -54,7 +54,8 @@ final class CompatibilityHandlers {
             RestCall call, int version) {
         var definition = SchemaJson.definition(call.body());
         return call.service()
-                .checkCompatibility(call.caller(), call.target().subject(2), definition, version);
+                .checkCompatibility(call.caller(), call.target().subject(2), definition, version)
+                .thenApply(SchemaService.Conflict::preventingRegistration);
     }
 
     private static JsonObject toJson(RestCall call, List<SchemaService.Conflict> conflicts) {

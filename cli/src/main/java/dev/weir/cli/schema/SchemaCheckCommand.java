@@ -20,7 +20,8 @@ import java.io.IOException;
         description =
                 "Tests a schema against the subject's compatibility level, without registering it."
                     + " By default, it is compared with the same versions as in a registration. The"
-                    + " exit code is 1 if it is incompatible.",
+                    + " exit code is 1 if it is incompatible, or changes a time unit of Debezium,"
+                    + " which a registration accepts.",
         footer = {
             "",
             "Examples:",

@@ -64,24 +64,26 @@ final class CompatibilityChecker {
         long checkerSteps = ComparisonCost.charge(reader, writer, budget);
         List<Incompatibility> found =
                 ResolutionReport.create(reader, writer, renamed, rootPath, budget);
-        if (!found.isEmpty()) {
+        if (found.stream().anyMatch(Incompatibility::preventsRegistration)) {
             return found;
         }
         budget.spend(checkerSteps);
-        return SchemaCompatibility.checkReaderWriterCompatibility(reader, writer)
-                .getResult()
-                .getIncompatibilities()
-                .stream()
-                .limit(SchemaLimits.MAX_INCOMPATIBILITIES)
-                .map(
-                        finding ->
-                                CompatibilityRule.valueOf(finding.getType().name())
-                                        .at(
-                                                rootPath,
-                                                "The schemas differ at %s: %s."
-                                                        .formatted(
-                                                                finding.getLocation(),
-                                                                finding.getMessage())))
-                .toList();
+        List<Incompatibility> refused =
+                SchemaCompatibility.checkReaderWriterCompatibility(reader, writer)
+                        .getResult()
+                        .getIncompatibilities()
+                        .stream()
+                        .limit(SchemaLimits.MAX_INCOMPATIBILITIES)
+                        .map(
+                                finding ->
+                                        CompatibilityRule.valueOf(finding.getType().name())
+                                                .at(
+                                                        rootPath,
+                                                        "The schemas differ at %s: %s."
+                                                                .formatted(
+                                                                        finding.getLocation(),
+                                                                        finding.getMessage())))
+                        .toList();
+        return refused.isEmpty() ? found : refused;
     }
 }

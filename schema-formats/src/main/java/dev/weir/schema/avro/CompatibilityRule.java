@@ -27,6 +27,10 @@ enum CompatibilityRule {
     LOGICAL_TYPE_MISMATCH(
             "Keep the logical type, because readers do not convert the values, or add a new field"
                     + " with a default."),
+    CONNECT_LOGICAL_TYPE_MISMATCH(
+            "Keep the column's type and precision, or make consumers take the unit from the"
+                    + " writer's schema. The registry accepts this change, so that connectors keep"
+                    + " running."),
     AMBIGUOUS_ALIAS("Remove the alias.");
 
     private final String advice;

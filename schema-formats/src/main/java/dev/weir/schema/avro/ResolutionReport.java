@@ -23,6 +23,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /// Runs Apache Avro's resolver, which plans how a consumer reads each value, and lists the parts of
 /// that plan that fail or change a value. Not thread-safe.
@@ -66,6 +67,9 @@ final class ResolutionReport {
     private final Set<SeenPair> visited = new HashSet<>();
     private final Set<Incompatibility> found = new LinkedHashSet<>();
 
+    /// The findings that prevent no registration, which must not displace the others.
+    private final Set<Incompatibility> tolerated = new LinkedHashSet<>();
+
     private ResolutionReport(WorkBudget budget) {
         this.budget = budget;
     }
@@ -80,7 +84,9 @@ final class ResolutionReport {
                 .map(Schema.Field::name)
                 .sorted()
                 .forEach(name -> report.reportDefault(name, root));
-        return List.copyOf(report.found);
+        return Stream.concat(report.found.stream(), report.tolerated.stream())
+                .limit(SchemaLimits.MAX_INCOMPATIBILITIES)
+                .toList();
     }
 
     /// @param writer the action's writer type, with its original names
@@ -192,6 +198,16 @@ final class ResolutionReport {
         LogicalType read = LogicalType.of(reader);
         LogicalType written = LogicalType.of(writer);
         if (read == null || written == null) {
+            compareMeanings(
+                    CompatibilityRule.LOGICAL_TYPE_MISMATCH,
+                    encoding(reader),
+                    encoding(writer),
+                    path);
+            compareMeanings(
+                    CompatibilityRule.CONNECT_LOGICAL_TYPE_MISMATCH,
+                    TimeUnits.of(reader),
+                    TimeUnits.of(writer),
+                    path);
             return;
         }
         boolean keepsValues =
@@ -211,6 +227,24 @@ final class ResolutionReport {
                     CompatibilityRule.LOGICAL_TYPE_MISMATCH,
                     difference("logical type", read, written));
         }
+    }
+
+    /// Accepts a type without a meaning, because an annotation may be added or removed.
+    private void compareMeanings(
+            CompatibilityRule rule, @Nullable String read, @Nullable String written, Path path) {
+        if (read != null && written != null && !read.equals(written)) {
+            report(path, rule, difference("logical type", read, written));
+        }
+    }
+
+    /// Returns the meaning of a type's bytes, or null if it is a number or its bytes have none.
+    private static @Nullable String encoding(Schema type) {
+        return switch (type.getType()) {
+            case STRING -> "text";
+            case BYTES, FIXED ->
+                    type.getLogicalType() == null ? null : type.getLogicalType().getName();
+            default -> null;
+        };
     }
 
     private static int position(Schema.@Nullable Field field) {
@@ -257,10 +291,12 @@ final class ResolutionReport {
     }
 
     private void report(Path path, CompatibilityRule rule, String description) {
-        if (found.size() < SchemaLimits.MAX_INCOMPATIBILITIES) {
+        Set<Incompatibility> findings =
+                rule == CompatibilityRule.CONNECT_LOGICAL_TYPE_MISMATCH ? tolerated : found;
+        if (findings.size() < SchemaLimits.MAX_INCOMPATIBILITIES) {
             // Repeated findings do not fill the list, and a path can be long.
             budget.spend(1000);
-            found.add(rule.at(path.text(), description));
+            findings.add(rule.at(path.text(), description));
         }
     }
 }

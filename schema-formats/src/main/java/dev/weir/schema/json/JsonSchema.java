@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Optional;
 
 /// A parsed JSON schema. Its payloads are JSON documents in UTF-8. Immutable and thread-safe.
 public final class JsonSchema implements ParsedSchema {
@@ -26,13 +27,16 @@ public final class JsonSchema implements ParsedSchema {
     private final String normalizedText;
     private final String title;
     private final Subschema root;
+    private final boolean needsNewerDraft;
     private final long memoryBytes;
 
-    private JsonSchema(JsonNode document, Subschema root, long parseSteps) {
+    private JsonSchema(
+            JsonNode document, Subschema root, DraftInference inference, long parseSteps) {
         this.canonicalText = escapeLoneSurrogates(BoundedJson.print(document));
         this.normalizedText = escapeLoneSurrogates(BoundedJson.printSorted(document));
         this.title = document.path("title").asText("");
         this.root = root;
+        this.needsNewerDraft = !document.has("$schema") && inference.selectsNewerDraft();
         this.memoryBytes = 4_096 + 8 * parseSteps + 4L * canonicalText.length();
     }
 
@@ -43,10 +47,14 @@ public final class JsonSchema implements ParsedSchema {
             throws InvalidSchemaException {
         long stepsBefore = budget.spentSteps();
         var resolver = new ReferenceResolver(source, budget);
-        List<Subschema> subschemas = SubschemaReader.read(resolver, budget);
+        var inference = new DraftInference();
+        List<Subschema> subschemas = SubschemaReader.read(resolver, inference, budget);
         ValidatorCompiler.compile(subschemas, budget);
         return new JsonSchema(
-                resolver.root().json(), subschemas.getFirst(), budget.spentSteps() - stepsBefore);
+                resolver.root().json(),
+                subschemas.getFirst(),
+                inference,
+                budget.spentSteps() - stepsBefore);
     }
 
     @Override
@@ -62,6 +70,15 @@ public final class JsonSchema implements ParsedSchema {
     @Override
     public String normalizedText() {
         return normalizedText;
+    }
+
+    @Override
+    public Optional<String> textWithInferredDraft() {
+        // Such a schema has a keyword, so its text is an object that is not empty.
+        return needsNewerDraft
+                ? Optional.of(
+                        "{\"$schema\":\"" + DraftInference.URI + "\"," + canonicalText.substring(1))
+                : Optional.empty();
     }
 
     @Override

@@ -34,18 +34,24 @@ final class SubschemaReader {
     private final ReferenceResolver resolver;
     private final WorkBudget budget;
     private final AssertionReader assertions;
+    private final DraftInference inference;
     private final ArrayDeque<Task> tasks = new ArrayDeque<>();
 
-    private SubschemaReader(ReferenceResolver resolver, WorkBudget budget) {
+    private SubschemaReader(
+            ReferenceResolver resolver, DraftInference inference, WorkBudget budget) {
+        this.inference = inference;
         this.resolver = resolver;
         this.budget = budget;
         this.assertions = new AssertionReader(budget);
     }
 
     /// Returns all subschemas that can be reached from the root, which is the first.
-    static List<Subschema> read(ReferenceResolver resolver, WorkBudget budget)
+    ///
+    /// @param inference is shown each of them
+    static List<Subschema> read(
+            ReferenceResolver resolver, DraftInference inference, WorkBudget budget)
             throws InvalidSchemaException {
-        var reader = new SubschemaReader(resolver, budget);
+        var reader = new SubschemaReader(resolver, inference, budget);
         var _ = reader.subschema(resolver.root(), Pointer.ROOT, new Scope());
         var subschemas = new ArrayList<Subschema>();
         while (!reader.tasks.isEmpty()) {
@@ -96,6 +102,7 @@ final class SubschemaReader {
             task.schema().types = json.booleanValue() ? TypeMasks.ALL : 0;
             return;
         }
+        inference.inspect(json, task.target().resource().json, draft);
         readReference(task, "$ref");
         if (draft.isOnlyReference(json)) {
             return;

@@ -13,12 +13,15 @@ import static dev.weir.schema.avro.AvroFixtures.toJson;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.schema.Incompatibility;
 import dev.weir.schema.InvalidSchemaException;
+import dev.weir.schema.SchemaLimits;
 
 import org.apache.avro.Schema;
 import org.junit.jupiter.api.Test;
 
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 
 /// Tests the accepted schemas, their texts and the compatibility rules.
@@ -182,6 +185,56 @@ class AvroSchemaTest {
         assertFindings(
                 record("R", INT_FIELD, renamed), record("R", INT_FIELD), "R.a AMBIGUOUS_ALIAS");
         assertFindings(record("x.R", renamed), record("y.R", INT_FIELD), "R NAME_MISMATCH");
+    }
+
+    @Test
+    void refusesAnotherMeaningOfTheSameBytes() throws Exception {
+        String bigDecimal = "{'type':'bytes','logicalType':'big-decimal'}";
+        String mismatch = "value LOGICAL_TYPE_MISMATCH";
+
+        assertFindings("'string'", decimal(9, 2), mismatch);
+        assertFindings(decimal(9, 2), "'string'", mismatch);
+        assertFindings(bigDecimal, decimal(9, 2), mismatch);
+        assertFindings("['null','string']", bigDecimal, mismatch);
+        assertFindings("'bytes'", decimal(9, 2));
+        assertFindings("'string'", "'bytes'");
+        assertFindings("'string'", "{'type':'bytes','logicalType':'unknown'}");
+        assertFindings("{'type':'string','logicalType':'uuid'}", "'string'");
+    }
+
+    @Test
+    void reportsAnotherTimeUnitOfDebezium() throws Exception {
+        String millis = "{'type':'long','logicalType':'local-timestamp-millis'}";
+        String mismatch = "value CONNECT_LOGICAL_TYPE_MISMATCH";
+
+        assertFindings(debezium("long", "MicroTimestamp"), debezium("long", "Timestamp"), mismatch);
+        assertFindings(debezium("long", "MicroTime"), debezium("int", "Time"), mismatch);
+        assertFindings(debezium("long", "Timestamp"), debezium("int", "Date"), mismatch);
+        assertFindings(debezium("long", "NanoTimestamp"), millis, mismatch);
+        assertFindings(debezium("long", "Timestamp"), millis);
+        assertFindings(debezium("long", "Timestamp"), "'long'");
+    }
+
+    @Test
+    void timeUnitsOfDebeziumDoNotDisplaceARefusal() throws Exception {
+        var read = new ArrayList<String>();
+        var written = new ArrayList<String>();
+        for (int i = 0; i < SchemaLimits.MAX_INCOMPATIBILITIES; i++) {
+            read.add(field("f" + i, debezium("long", "MicroTimestamp")));
+            written.add(field("f" + i, debezium("long", "Timestamp")));
+        }
+        read.add(INT_FIELD);
+        var reader = parse(record("R", read.toArray(String[]::new)));
+        var writer = parse(record("R", written.toArray(String[]::new)));
+
+        assertThat(reader.checkCanRead(writer, budget()))
+                .filteredOn(Incompatibility::preventsRegistration)
+                .map(Incompatibility::path)
+                .containsExactly("R.a");
+    }
+
+    private static String debezium(String type, String name) {
+        return "{'type':'" + type + "','connect.name':'io.debezium.time." + name + "'}";
     }
 
     @Test

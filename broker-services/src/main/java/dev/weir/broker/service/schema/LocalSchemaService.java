@@ -32,6 +32,7 @@ import dev.weir.broker.service.schema.state.SchemaSizes;
 import dev.weir.broker.service.schema.state.SettingsAlteration;
 import dev.weir.broker.service.schema.state.VersionDeletion;
 import dev.weir.broker.service.schema.state.VersionRegistration;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.schema.ParsedSchema;
 import dev.weir.schema.SchemaSource;
 
@@ -127,6 +128,7 @@ final class LocalSchemaService implements SchemaService {
                 analyze(
                         caller,
                         reader,
+                        subject,
                         request.definition(),
                         origin.isPresent()
                                 ? Form.AS_GIVEN
@@ -180,8 +182,9 @@ final class LocalSchemaService implements SchemaService {
         return compare(caller, reader, analysis, scope)
                 .thenApply(
                         conflicts -> {
-                            if (!conflicts.isEmpty()) {
-                                throw SchemaAnalyzer.incompatible(scope.level(), conflicts);
+                            var refusals = Conflict.preventingRegistration(conflicts);
+                            if (!refusals.isEmpty()) {
+                                throw SchemaAnalyzer.incompatible(scope.level(), refusals);
                             }
                             return () ->
                                     withMemory(
@@ -206,13 +209,15 @@ final class LocalSchemaService implements SchemaService {
                 : Form.CANONICAL;
     }
 
-    /// Resolves, authorizes and parses the schema of a request.
+    /// Resolves, authorizes and parses the schema of a request. The result declares an inferred
+    /// draft in its text, unless the schema is imported or the subject has it without that draft.
     ///
     /// @param allowsDeleted whether references may name soft-deleted versions
     /// @param allowsUnparsable whether to continue with a schema that the parser refuses
     private Analysis analyze(
             RequestContext caller,
             RegistryReader reader,
+            String subject,
             SchemaDefinition given,
             Form form,
             boolean allowsDeleted,
@@ -220,13 +225,11 @@ final class LocalSchemaService implements SchemaService {
         var definition = reader.resolveReferences(given, allowsDeleted);
         var source = source(caller, reader, definition);
         SchemaCandidate candidate;
+        Optional<String> textWithDraft = Optional.empty();
         try (var permit = workMemory.open(caller)) {
-            candidate =
-                    candidate(
-                            reader,
-                            definition,
-                            SchemaAnalyzer.parse(source, ParseCapacity.FULL, permit),
-                            form);
+            var parsed = SchemaAnalyzer.parse(source, ParseCapacity.FULL, permit);
+            candidate = candidate(reader, definition, parsed, form);
+            textWithDraft = parsed.textWithInferredDraft();
         } catch (ApiException e) {
             if (e.error().reason() == ErrorReason.SCHEMA_REGISTRY_UNAVAILABLE) {
                 throw e;
@@ -242,6 +245,21 @@ final class LocalSchemaService implements SchemaService {
             if (!allowsUnparsable.test(candidate)) {
                 throw e;
             }
+        }
+        // An older coordinator would not find the stored text, and would assign a second id.
+        if (textWithDraft.isPresent()
+                && form != Form.AS_GIVEN
+                && node.metadata().image().featureLevel() >= FeatureLevels.LEVEL_14
+                && !reader.contains(subject, candidate, true)) {
+            var withDraft =
+                    new SchemaDefinition(
+                            given.type(),
+                            textWithDraft.get(),
+                            given.references(),
+                            given.metadataJson(),
+                            given.ruleSetJson());
+            return analyze(
+                    caller, reader, subject, withDraft, form, allowsDeleted, allowsUnparsable);
         }
         return new Analysis(candidate, source(caller, reader, candidate.definition()));
     }
@@ -265,8 +283,9 @@ final class LocalSchemaService implements SchemaService {
         return SchemaReferences.source(definition, dependencies);
     }
 
-    /// Returns the conflicts with the newest version that has any. Each version is a separate task,
-    /// so that other users get the pool in between.
+    /// Returns the conflicts with the newest version that prevents a registration, or else with the
+    /// newest that has any. Each version is a separate task, so that other users get the pool in
+    /// between.
     private CompletableFuture<List<Conflict>> compare(
             RequestContext caller,
             RegistryReader reader,
@@ -292,6 +311,7 @@ final class LocalSchemaService implements SchemaService {
                                 permit);
                     }
                 },
+                List.of(),
                 result);
         return result;
     }
@@ -300,17 +320,23 @@ final class LocalSchemaService implements SchemaService {
             RequestContext caller,
             Iterator<SchemaRecord.Version> versions,
             Function<SchemaRecord.Version, List<Conflict>> comparison,
+            List<Conflict> tolerated,
             CompletableFuture<List<Conflict>> result) {
         if (!versions.hasNext()) {
-            result.complete(List.of());
+            result.complete(tolerated);
             return;
         }
         Runnable step =
                 () -> {
                     node.requireTimeLeft(caller);
                     var conflicts = comparison.apply(versions.next());
-                    if (conflicts.isEmpty()) {
-                        compareRemaining(caller, versions, comparison, result);
+                    if (Conflict.preventingRegistration(conflicts).isEmpty()) {
+                        compareRemaining(
+                                caller,
+                                versions,
+                                comparison,
+                                tolerated.isEmpty() ? conflicts : tolerated,
+                                result);
                     } else {
                         result.complete(conflicts);
                     }
@@ -343,6 +369,7 @@ final class LocalSchemaService implements SchemaService {
                             analyze(
                                     caller,
                                     reader,
+                                    subject,
                                     definition,
                                     form(view, subject, normalize),
                                     true,
@@ -353,6 +380,7 @@ final class LocalSchemaService implements SchemaService {
                                 analyze(
                                         caller,
                                         reader,
+                                        subject,
                                         inheriting,
                                         form(view, subject, normalize),
                                         true,
@@ -385,6 +413,7 @@ final class LocalSchemaService implements SchemaService {
                             analyze(
                                     caller,
                                     reader,
+                                    subject,
                                     withContract(reader, subject, definition),
                                     Form.CANONICAL,
                                     false,

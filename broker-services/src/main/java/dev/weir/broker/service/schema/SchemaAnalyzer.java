@@ -82,7 +82,7 @@ final class SchemaAnalyzer {
         }
         ParsedSchema old;
         try {
-            old = parse(earlier, ParseCapacity.FULL, permit);
+            old = parseAsMeant(earlier, permit);
         } catch (ApiException e) {
             if (e.error().reason() != ErrorReason.INVALID_SCHEMA) {
                 throw e;
@@ -91,7 +91,7 @@ final class SchemaAnalyzer {
                     version, "EARLIER_VERSION_INVALID", "That version cannot be parsed.");
         }
         permit.keep(old.memoryBytes());
-        var added = parse(next, ParseCapacity.FULL, permit);
+        var added = parseAsMeant(next, permit);
         permit.keep(added.memoryBytes());
         var conflicts = new ArrayList<Conflict>();
         if (scope.isBackward()) {
@@ -103,6 +103,23 @@ final class SchemaAnalyzer {
                     check(old, added, version, "The new schema is the writer's. ", budget(permit)));
         }
         return conflicts;
+    }
+
+    /// Parses a schema by the draft that it was written for, even if it is stored without that
+    /// draft. Otherwise its unchanged constraints would count as new in its successor.
+    private static ParsedSchema parseAsMeant(SchemaSource source, SchemaMemoryPermit permit) {
+        var parsed = parse(source, ParseCapacity.FULL, permit);
+        var text = parsed.textWithInferredDraft().orElse(null);
+        if (text == null) {
+            return parsed;
+        }
+        try {
+            return SchemaParser.parse(
+                    new SchemaSource(source.type(), text, source.dependencies()), budget(permit));
+        } catch (InvalidSchemaException | WorkBudget.ExceededException _) {
+            // The first result is not kept, because the permit covers only one at a time.
+            return parse(source, ParseCapacity.FULL, permit);
+        }
     }
 
     private static List<Conflict> check(

@@ -39,7 +39,15 @@ public interface SchemaService {
 
     /// A reason why a schema cannot follow `version`. Its description says which of the two schemas
     /// is the reader's.
-    record Conflict(int version, Incompatibility incompatibility) {}
+    record Conflict(int version, Incompatibility incompatibility) {
+
+        /// Omits the conflicts that the registry reports but accepts.
+        public static List<Conflict> preventingRegistration(List<Conflict> conflicts) {
+            return conflicts.stream()
+                    .filter(each -> each.incompatibility.preventsRegistration())
+                    .toList();
+        }
+    }
 
     /// The size of the registry.
     ///
@@ -59,7 +67,8 @@ public interface SchemaService {
             boolean normalize,
             boolean includesDeleted);
 
-    /// Returns the reasons why a schema violates the subject's level, or an empty list.
+    /// Returns the reasons why a schema violates the subject's level, or an empty list. A
+    /// registration fails only for those of [Conflict#preventingRegistration].
     ///
     /// @param version a version, [SchemaVersion#LATEST], or [SchemaVersion#ALL] for those that a
     ///   registration would check; the subject then need not exist
