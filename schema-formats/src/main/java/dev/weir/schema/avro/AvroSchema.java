@@ -42,6 +42,7 @@ public final class AvroSchema implements ParsedSchema {
 
     /// Parses a schema, which may use every named type that its dependencies define.
     ///
+    /// @throws InvalidSchemaException also if two of them define a type differently
     /// @throws WorkBudget.ExceededException if the budget is used up
     public static ParsedSchema parse(SchemaSource source, WorkBudget budget)
             throws InvalidSchemaException {
@@ -63,12 +64,14 @@ public final class AvroSchema implements ParsedSchema {
             Set<String> parsedTexts = new HashSet<>();
             for (SchemaSource.Dependency dependency : dependencies) {
                 location = "in the reference " + dependency.name() + ": ";
+                context.startDocument(dependency.origin().target());
                 if (parsedTexts.add(dependency.text())) {
                     // Unlike parse, this does not link all earlier references again.
                     parser.parseInternal(SchemaPreprocessor.prepare(dependency.text(), budget));
                 }
             }
             location = "";
+            context.startDocument("this schema");
             Collection<Schema> referenced = parser.getTypes().values();
             String prepared = SchemaPreprocessor.prepare(text, budget);
             long typesBytes = Long.BYTES * (budget.spentSteps() - startSteps);
@@ -111,6 +114,18 @@ public final class AvroSchema implements ParsedSchema {
     @Override
     public String normalizedText() {
         return normalizedText;
+    }
+
+    /// Returns the normalized text with each referenced type defined at its first use, as in the
+    /// schema of a generated class.
+    ///
+    /// @throws InvalidSchemaException if that text exceeds the limits of a single schema
+    public String inlinedText(WorkBudget budget) throws InvalidSchemaException {
+        try {
+            return Normalizer.normalize(root.schema.toString(), budget);
+        } catch (AvroRuntimeException | StackOverflowError e) {
+            throw new InvalidSchemaException("the referenced types are nested too deeply");
+        }
     }
 
     @Override

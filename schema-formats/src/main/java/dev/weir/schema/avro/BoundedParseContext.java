@@ -10,7 +10,9 @@ import org.apache.avro.Schema;
 import org.apache.avro.SchemaParseException;
 import org.apache.avro.util.SchemaResolver;
 
+import java.util.HashMap;
 import java.util.IdentityHashMap;
+import java.util.Map;
 
 /// Holds the named types while Apache Avro parses a schema and its references. Not thread-safe.
 ///
@@ -20,11 +22,18 @@ final class BoundedParseContext extends ParseContext {
 
     private final LibraryCost cost;
     private final IdentityHashMap<Schema, Integer> heights = new IdentityHashMap<>();
+    private final Map<String, String> documentsByType = new HashMap<>();
+    private String document = "";
     private boolean hasForwardReference;
 
     BoundedParseContext(WorkBudget budget) {
         super(NameValidator.NO_VALIDATION);
         this.cost = new LibraryCost(budget);
+    }
+
+    /// Names the schema whose definitions follow, for error messages.
+    void startDocument(String description) {
+        document = description;
     }
 
     /// Returns whether a type was used before the start of its definition.
@@ -44,7 +53,18 @@ final class BoundedParseContext extends ParseContext {
         if (contains(type.getFullName())) {
             cost.chargeTraversal(type);
         }
-        super.put(type);
+        String first = documentsByType.putIfAbsent(type.getFullName(), document);
+        try {
+            super.put(type);
+        } catch (SchemaParseException e) {
+            if (first == null || first.equals(document)) {
+                throw e;
+            }
+            throw new SchemaParseException(
+                    ("%s; it differs between %s and %s. Avro allows one definition of a type, so"
+                                    + " use the same version in all direct and indirect references")
+                            .formatted(e.getMessage(), first, document));
+        }
     }
 
     private static void checkName(String name) {

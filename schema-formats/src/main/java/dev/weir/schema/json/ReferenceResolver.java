@@ -18,8 +18,12 @@ import java.net.URI;
 import java.net.URISyntaxException;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -29,6 +33,9 @@ import java.util.regex.Pattern;
 /// Finds the target of a `$ref` in a schema, in its registered references, or in the meta-schemas
 /// that the networknt library bundles. A URI is only a name here, and is never opened. Not
 /// thread-safe.
+///
+/// Each document is its own scope: a `$ref` means what it meant when its document was registered,
+/// even if another document uses the same name or `$id` for something else.
 final class ReferenceResolver {
 
     /// The name under which `$recursiveAnchor` counts as a dynamic anchor.
@@ -60,7 +67,10 @@ final class ReferenceResolver {
         final Map<String, JsonNode> anchors = new HashMap<>();
         final Map<String, JsonNode> dynamicAnchors = new HashMap<>();
 
-        private Resource(String uri, JsonNode json, Draft draft) {
+        private final Document document;
+
+        private Resource(String uri, JsonNode json, Draft draft, Document document) {
+            this.document = document;
             this.uri = uri;
             this.json = json;
             this.draft = draft;
@@ -70,25 +80,77 @@ final class ReferenceResolver {
     /// A schema object and the innermost resource that contains it.
     record Target(JsonNode json, Resource resource) {}
 
+    /// A registered reference of a document.
+    ///
+    /// @param uri the name, resolved against the document's URI
+    private record Link(String uri, Resource target) {}
+
+    /// A resource that a document can name.
+    ///
+    /// @param distance the number of references between the two
+    /// @param rival a different resource with the same name and distance
+    private record Match(Resource resource, int distance, @Nullable Resource rival) {}
+
+    /// The resources of a document and of all that it refers to. The nearest one has each key.
+    private record Scope(Map<String, Match> byUri, Map<String, Match> byName) {}
+
+    /// The text of one registered version, or a meta-schema.
+    private static final class Document {
+        final String description;
+        final String text;
+        final Map<String, Resource> resourcesByUri = new HashMap<>();
+        final Map<String, Link> linksByName = new LinkedHashMap<>();
+
+        Document(String description, String text) {
+            this.description = description;
+            this.text = text;
+        }
+    }
+
     private final WorkBudget budget;
-    private final Map<String, Resource> byReferenceName = new HashMap<>();
-    private final Map<String, Resource> byUri = new HashMap<>();
+    private final Map<Document, Scope> scopes = new HashMap<>();
+    private final Map<String, Resource> metaSchemas = new HashMap<>();
     private final IdentityHashMap<JsonNode, Resource> byJson = new IdentityHashMap<>();
     private final Resource root;
 
     ReferenceResolver(SchemaSource source, WorkBudget budget) throws InvalidSchemaException {
         this.budget = budget;
-        this.root = addDocument("registry:/", source.text(), Draft.V7);
-        for (var dependency : source.dependencies()) {
-            String name = withoutFragment(dependency.name());
-            try {
-                byReferenceName.put(
-                        name,
-                        addDocument(resolveUri(root.uri, name), dependency.text(), root.draft));
-            } catch (InvalidSchemaException e) {
-                throw new InvalidSchemaException(
-                        "the reference \"" + name + "\": " + e.getMessage());
+        this.root = addDocument("registry:/", new Document("this schema", source.text()), Draft.V7);
+        addReferences(source);
+    }
+
+    private void addReferences(SchemaSource source) throws InvalidSchemaException {
+        record Referrer(Resource resource, List<SchemaSource.Reference> references) {}
+        var loaded = new IdentityHashMap<SchemaSource.Dependency, Resource>();
+        var pending = new ArrayDeque<>(List.of(new Referrer(root, source.references())));
+        while (!pending.isEmpty()) {
+            Referrer referrer = pending.remove();
+            for (var reference : referrer.references()) {
+                var dependency = source.find(reference).orElse(null);
+                if (dependency == null) {
+                    continue;
+                }
+                String name = withoutFragment(reference.name());
+                String uri = resolveUri(referrer.resource().uri, name);
+                Resource target = loaded.get(dependency);
+                if (target == null) {
+                    target = addDependency(uri, dependency);
+                    loaded.put(dependency, target);
+                    pending.add(new Referrer(target, dependency.references()));
+                }
+                referrer.resource().document.linksByName.putIfAbsent(name, new Link(uri, target));
             }
+        }
+    }
+
+    private Resource addDependency(String uri, SchemaSource.Dependency dependency)
+            throws InvalidSchemaException {
+        try {
+            return addDocument(
+                    uri, new Document(dependency.origin().target(), dependency.text()), root.draft);
+        } catch (InvalidSchemaException e) {
+            throw new InvalidSchemaException(
+                    "the reference \"" + dependency.name() + "\": " + e.getMessage());
         }
     }
 
@@ -130,38 +192,110 @@ final class ReferenceResolver {
     private @Nullable Resource findResource(Resource base, String name)
             throws InvalidSchemaException {
         String uri = resolveUri(base.uri, name);
-        Resource known =
-                byReferenceName.containsKey(name) ? byReferenceName.get(name) : byUri.get(uri);
+        Resource known = findFrom(base.document, name, uri);
+        if (known == null) {
+            // An imported schema can rely on the references of the schema that uses it.
+            known = findFrom(root.document, name, uri);
+        }
+        return known == null ? findMetaSchema(uri) : known;
+    }
+
+    private @Nullable Resource findFrom(Document document, String name, String uri)
+            throws InvalidSchemaException {
+        Link link = document.linksByName.get(name);
+        if (link != null) {
+            return link.target();
+        }
+        Scope scope = scopes.computeIfAbsent(document, this::createScope);
+        Match match = scope.byUri().getOrDefault(uri, scope.byName().get(name));
+        if (match == null) {
+            return null;
+        }
+        Resource rival = match.rival();
+        if (rival != null && match.distance() > 1) {
+            throw new InvalidSchemaException(
+                    "\"%s\" can be in %s or in %s; add a reference with that name"
+                            .formatted(
+                                    name,
+                                    match.resource().document.description,
+                                    rival.document.description));
+        }
+        return match.resource();
+    }
+
+    private Scope createScope(Document start) {
+        var scope = new Scope(new HashMap<>(), new HashMap<>());
+        start.resourcesByUri.forEach((uri, resource) -> offer(scope.byUri(), uri, resource, 0));
+        var visited = new HashSet<>(List.of(start));
+        List<Document> referrers = List.of(start);
+        for (int distance = 1; !referrers.isEmpty(); distance++) {
+            var next = new ArrayList<Document>();
+            for (Document referrer : referrers) {
+                for (var link : referrer.linksByName.entrySet()) {
+                    Resource target = link.getValue().target();
+                    offer(scope.byName(), link.getKey(), target, distance);
+                    offer(scope.byUri(), link.getValue().uri(), target, distance);
+                    if (visited.add(target.document)) {
+                        next.add(target.document);
+                        for (var each : target.document.resourcesByUri.entrySet()) {
+                            offer(scope.byUri(), each.getKey(), each.getValue(), distance);
+                        }
+                    }
+                }
+            }
+            referrers = next;
+        }
+        return scope;
+    }
+
+    private void offer(Map<String, Match> matches, String key, Resource resource, int distance) {
+        budget.spend(8);
+        Match first = matches.putIfAbsent(key, new Match(resource, distance, null));
+        if (first != null && first.distance() == distance) {
+            budget.spend(resource.document.text.length() / 1_024);
+            if (!first.resource().document.text.equals(resource.document.text)) {
+                matches.put(key, new Match(first.resource(), distance, resource));
+            }
+        }
+    }
+
+    private @Nullable Resource findMetaSchema(String uri) throws InvalidSchemaException {
+        Resource known = metaSchemas.get(uri);
         Matcher metaSchema = META_SCHEMA.matcher(uri);
         if (known != null || !metaSchema.matches()) {
             return known;
         }
         try (InputStream in = Schema.class.getResourceAsStream(metaSchema.group(1))) {
-            return in == null
-                    ? null
-                    : addDocument(
-                            uri, new String(in.readAllBytes(), StandardCharsets.UTF_8), Draft.V7);
+            if (in == null) {
+                return null;
+            }
+            String text = new String(in.readAllBytes(), StandardCharsets.UTF_8);
+            Resource resource = addDocument(uri, new Document(uri, text), Draft.V7);
+            metaSchemas.put(uri, resource);
+            metaSchemas.putIfAbsent(resource.uri, resource);
+            return resource;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private Resource addDocument(String uri, String text, Draft fallback)
+    private Resource addDocument(String uri, Document document, Draft fallback)
             throws InvalidSchemaException {
         JsonNode json =
-                BoundedJson.readSchema(text, budget, BoundedJson.Leniency.DUPLICATE_PROPERTIES);
+                BoundedJson.readSchema(
+                        document.text, budget, BoundedJson.Leniency.DUPLICATE_PROPERTIES);
         Draft draft = Draft.of(json, fallback);
         Resource resource =
-                addResource(resolveUri(uri, withoutFragment(id(json, draft))), json, draft);
-        byUri.putIfAbsent(uri, resource);
+                addResource(
+                        resolveUri(uri, withoutFragment(id(json, draft))), json, draft, document);
         indexContents(json, resource);
         return resource;
     }
 
-    private Resource addResource(String uri, JsonNode json, Draft draft) {
+    private Resource addResource(String uri, JsonNode json, Draft draft, Document document) {
         budget.spend(32);
-        var resource = new Resource(uri, json, draft);
-        byUri.putIfAbsent(uri, resource);
+        var resource = new Resource(uri, json, draft, document);
+        document.resourcesByUri.putIfAbsent(uri, resource);
         byJson.put(json, resource);
         if (draft == Draft.V2019 && json.path("$recursiveAnchor").booleanValue()) {
             resource.dynamicAnchors.put(RECURSIVE_ANCHOR, json);
@@ -181,7 +315,10 @@ final class ReferenceResolver {
                     json,
                     isResource
                             ? addResource(
-                                    resolveUri(parent.uri, id), json, Draft.of(json, parent.draft))
+                                    resolveUri(parent.uri, id),
+                                    json,
+                                    Draft.of(json, parent.draft),
+                                    parent.document)
                             : parent);
         }
     }

@@ -73,6 +73,7 @@ final class BuiltInFiles {
             case "confluent/meta.proto" -> Confluent.META;
             case "confluent/type/decimal.proto" -> Confluent.TYPE_DECIMAL;
             case "confluent/types/decimal.proto" -> Confluent.TYPES_DECIMAL;
+            case "confluent/type/variant.proto" -> Confluent.VARIANT;
             default -> null;
         };
     }
@@ -91,6 +92,14 @@ final class BuiltInFiles {
                 """;
         static final FileDescriptor TYPE_DECIMAL = load("confluent/type/decimal.proto", DECIMAL);
         static final FileDescriptor TYPES_DECIMAL = load("confluent/types/decimal.proto", DECIMAL);
+        static final FileDescriptor VARIANT =
+                load(
+                        "confluent/type/variant.proto",
+                        """
+                        syntax = "proto3";
+                        package confluent.type;
+                        message Variant { bytes metadata = 1; bytes value = 2; }
+                        """);
         static final FileDescriptor META =
                 load(
                         "confluent/meta.proto",

@@ -30,13 +30,19 @@ public final class ProtobufSchema implements ParsedSchema {
     private final byte[] descriptor;
     private final long memoryBytes;
 
-    private ProtobufSchema(SchemaSource source, WorkBudget budget) throws InvalidSchemaException {
+    private ProtobufSchema(SchemaSource source, boolean isNew, WorkBudget budget)
+            throws InvalidSchemaException {
+        if (source.text().isBlank()) {
+            throw new InvalidSchemaException("the Protobuf schema is empty");
+        }
         long stepsBefore = budget.spentSteps();
         var loader = new FileLoader(budget);
-        for (var dependency : source.dependencies()) {
-            loader.addReference(dependency.name(), dependency.text());
-        }
+        var imports = new ImportVersions(source, budget);
+        imports.addTo(loader);
         file = loader.load(FILE_NAME, source.text());
+        if (isNew) {
+            imports.requireDistinctTypes(file);
+        }
         types = new TypeIndex(file, budget);
         indexes = new MessageIndexes(file, types);
         long loadSteps = budget.spentSteps() - stepsBefore;
@@ -79,10 +85,13 @@ public final class ProtobufSchema implements ParsedSchema {
     /// @throws WorkBudget.ExceededException if the budget is used up
     public static ParsedSchema parse(SchemaSource source, WorkBudget budget)
             throws InvalidSchemaException {
-        if (source.text().isBlank()) {
-            throw new InvalidSchemaException("the Protobuf schema is empty");
-        }
-        return new ProtobufSchema(source, budget);
+        return new ProtobufSchema(source, /* isNew= */ false, budget);
+    }
+
+    /// Like [#parse], but also refuses a schema whose imports define one type differently.
+    public static ParsedSchema parseNew(SchemaSource source, WorkBudget budget)
+            throws InvalidSchemaException {
+        return new ProtobufSchema(source, /* isNew= */ true, budget);
     }
 
     @Override

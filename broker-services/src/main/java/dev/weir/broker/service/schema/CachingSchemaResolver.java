@@ -17,6 +17,7 @@ import dev.weir.broker.service.schema.model.SchemaWorkMemory;
 import dev.weir.broker.service.schema.state.SchemaErrors;
 import dev.weir.broker.service.schema.state.SchemaSizes;
 import dev.weir.broker.service.schema.state.SubjectVersion;
+import dev.weir.schema.SchemaSource;
 
 import org.jspecify.annotations.Nullable;
 
@@ -84,7 +85,7 @@ final class CachingSchemaResolver implements SchemaResolver {
                     Stream.concat(
                             Stream.concat(loaded.subjects().stream(), loaded.aliases().stream()),
                             loaded.source().dependencies().stream()
-                                    .flatMap(each -> Stream.of(each.name(), each.text())));
+                                    .flatMap(CachingSchemaResolver::textsOf));
             textBytes =
                     SchemaSizes.heapBytes(loaded.schema().definition())
                             + texts.mapToLong(each -> STRING_BYTES + SchemaSizes.heapBytes(each))
@@ -446,5 +447,12 @@ final class CachingSchemaResolver implements SchemaResolver {
     @Override
     public SchemaWorkMemory workMemory() {
         return workMemory;
+    }
+
+    private static Stream<String> textsOf(SchemaSource.Dependency dependency) {
+        return Stream.concat(
+                Stream.of(dependency.text()),
+                dependency.references().stream()
+                        .flatMap(each -> Stream.of(each.name(), each.subject())));
     }
 }

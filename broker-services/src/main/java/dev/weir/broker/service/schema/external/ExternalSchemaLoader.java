@@ -12,13 +12,11 @@ import dev.weir.broker.service.schema.model.SchemaKey;
 import dev.weir.broker.service.schema.model.SchemaLoader;
 import dev.weir.broker.service.schema.model.SchemaVersion;
 import dev.weir.broker.service.schema.state.SchemaReferences;
-import dev.weir.schema.SchemaSource;
+import dev.weir.broker.service.schema.state.SubjectVersion;
 import dev.weir.schema.SchemaType;
 
 import java.net.URI;
 import java.net.URLEncoder;
-import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -26,6 +24,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -140,10 +139,12 @@ public final class ExternalSchemaLoader implements SchemaLoader {
         if (schema == null) {
             return Optional.empty();
         }
-        var definition =
-                new SchemaDefinition(
-                        typeOf(schema), text(schema, "schema"), referencesOf(schema), "", "");
-        var dependencies = readDependencies(http, definition.references(), new HashSet<>());
+        var definition = definitionOf(schema);
+        var requests = new AtomicInteger();
+        var source =
+                SchemaReferences.source(
+                        definition,
+                        version -> Optional.of(readReferenced(http, version, requests)));
         var subjects =
                 elements(http.get("schemas/ids/" + id + "/versions?deleted=true")).stream()
                         .map(each -> text(each, "subject"))
@@ -154,39 +155,23 @@ public final class ExternalSchemaLoader implements SchemaLoader {
                         .map(each -> UUID.fromString(each.getAsString()))
                         .orElseGet(() -> UUID.nameUUIDFromBytes(("schema " + id).getBytes(UTF_8)));
         return Optional.of(
-                new Loaded(
-                        new RegisteredSchema(id, guid, definition),
-                        new SchemaSource(definition.type(), definition.text(), dependencies),
-                        subjects,
-                        Set.of()));
+                new Loaded(new RegisteredSchema(id, guid, definition), source, subjects, Set.of()));
     }
 
-    /// Returns the referenced schemas whose names are new, each after those that it refers to.
-    private static List<SchemaSource.Dependency> readDependencies(
-            ExternalRegistryClient http,
-            List<SchemaDefinition.Reference> references,
-            Set<String> names) {
-        var dependencies = new ArrayList<SchemaSource.Dependency>();
-        for (var reference : references) {
-            if (!names.add(reference.name())) {
-                continue;
-            }
-            if (names.size() > SchemaReferences.MAX_COUNT) {
-                throw ExternalRegistryClient.unusable(
-                        "has more than " + SchemaReferences.MAX_COUNT + " references");
-            }
-            var schema =
-                    http.get(
-                                    versionPath(reference.subject(), reference.version())
-                                            + "?deleted=true")
-                            .orElseThrow(
-                                    () ->
-                                            ExternalRegistryClient.unusable(
-                                                    "refers to a missing version"));
-            dependencies.addAll(readDependencies(http, referencesOf(schema), names));
-            dependencies.add(new SchemaSource.Dependency(reference.name(), text(schema, "schema")));
+    private static SchemaDefinition readReferenced(
+            ExternalRegistryClient http, SubjectVersion version, AtomicInteger requests) {
+        if (requests.incrementAndGet() > SchemaReferences.MAX_COUNT) {
+            throw ExternalRegistryClient.unusable(
+                    "has more than " + SchemaReferences.MAX_COUNT + " references");
         }
-        return dependencies;
+        return http.get(versionPath(version.subject(), version.version()) + "?deleted=true")
+                .map(ExternalSchemaLoader::definitionOf)
+                .orElseThrow(() -> ExternalRegistryClient.unusable("refers to a missing version"));
+    }
+
+    private static SchemaDefinition definitionOf(JsonElement schema) {
+        return new SchemaDefinition(
+                typeOf(schema), text(schema, "schema"), referencesOf(schema), "", "");
     }
 
     private static SchemaType typeOf(JsonElement schema) {

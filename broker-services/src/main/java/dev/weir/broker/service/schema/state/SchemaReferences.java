@@ -11,12 +11,12 @@ import dev.weir.broker.service.schema.model.SchemaVersion;
 import dev.weir.schema.SchemaSource;
 
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 
 /// Finds the schemas that a schema refers to, directly or indirectly, and limits their number and
 /// size. Rejections are thrown as `ApiException`.
@@ -87,7 +87,7 @@ public final class SchemaReferences {
         }
     }
 
-    /// Returns the input for the parser. If references share a name, the first one applies.
+    /// Returns the input for the parser.
     public static SchemaSource source(
             SchemaDefinition definition, List<SchemaVersion> dependencies) {
         var definitions = new TreeMap<SubjectVersion, SchemaDefinition>();
@@ -95,24 +95,36 @@ public final class SchemaReferences {
             definitions.put(
                     new SubjectVersion(each.subject(), each.version()), each.schema().definition());
         }
-        var named = new ArrayList<SchemaSource.Dependency>();
-        collectByName(definition, definitions, new HashSet<>(), named);
-        return new SchemaSource(definition.type(), definition.text(), named);
+        return source(definition, version -> Optional.ofNullable(definitions.get(version)));
     }
 
-    private static void collectByName(
+    /// Returns the input for the parser.
+    ///
+    /// @param loader is called once for each referenced version, and must limit their number
+    public static SchemaSource source(
             SchemaDefinition definition,
-            Map<SubjectVersion, SchemaDefinition> definitions,
-            Set<String> names,
-            List<SchemaSource.Dependency> named) {
-        for (var each : definition.references()) {
-            var referenced = definitions.get(SubjectVersion.of(each));
-            if (referenced != null && names.add(each.name())) {
-                requireCount(names.size());
-                collectByName(referenced, definitions, names, named);
-                named.add(new SchemaSource.Dependency(each.name(), referenced.text()));
-            }
-        }
+            Function<SubjectVersion, Optional<SchemaDefinition>> loader) {
+        return SchemaSource.load(
+                definition.type(),
+                definition.text(),
+                referencesOf(definition),
+                reference ->
+                        loader.apply(new SubjectVersion(reference.subject(), reference.version()))
+                                .map(
+                                        found ->
+                                                new SchemaSource.Dependency(
+                                                        reference,
+                                                        found.text(),
+                                                        referencesOf(found))));
+    }
+
+    private static List<SchemaSource.Reference> referencesOf(SchemaDefinition definition) {
+        return definition.references().stream()
+                .map(
+                        each ->
+                                new SchemaSource.Reference(
+                                        each.name(), each.subject(), each.version()))
+                .toList();
     }
 
     /// Checks the size of a definition, alone and with its dependencies.
@@ -124,11 +136,10 @@ public final class SchemaReferences {
                 dependencies.stream()
                         .mapToLong(each -> SchemaSizes.encodedBytes(each.schema().definition()))
                         .sum();
-        // One version can be referenced under several names, and is then parsed for each.
-        long parsedBytes =
-                source(definition, dependencies).dependencies().stream()
-                        .mapToLong(each -> each.text().length())
-                        .sum();
+        // One version can be referenced under several names, and may be parsed for each.
+        var named = source(definition, dependencies).flatten(first -> first).dependencies();
+        requireCount(named.size());
+        long parsedBytes = named.stream().mapToLong(each -> each.text().length()).sum();
         requireAtMost(
                 "the schema and its references have",
                 bytes + Math.max(storedBytes, parsedBytes),

@@ -86,6 +86,26 @@ class ExternalSchemaLoaderTest {
     }
 
     @Test
+    void loadsBothVersionsThatShareAReferenceName() {
+        respond(
+                "schemas/ids/7",
+                200,
+                "{'schema':'root','references':[{'name':'A','subject':'a','version':1},"
+                        + "{'name':'B','subject':'b','version':2}]}");
+        respond(
+                "subjects/a/versions/1?deleted=true",
+                200,
+                "{'schema':'a','references':[{'name':'B','subject':'b','version':1}]}");
+        respond("subjects/b/versions/1?deleted=true", 200, "{'schema':'b1'}");
+        respond("subjects/b/versions/2?deleted=true", 200, "{'schema':'b2'}");
+        respond("schemas/ids/7/versions?deleted=true", 200, "[]");
+
+        assertThat(loader.load(ID).join().orElseThrow().source().dependencies())
+                .extracting(SchemaSource.Dependency::text)
+                .containsExactly("b1", "a", "b2");
+    }
+
+    @Test
     void findsLatestVersionAndReportsConfirmedAbsence() {
         respond("subjects/s/versions/latest", 200, "{'id':9}");
 
