@@ -8,10 +8,13 @@ import dev.weir.broker.SharedCluster;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.kafka.protocol.KafkaApi;
+import dev.weir.client.WeirClient;
 
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.CreateTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.message.ApiMessageType;
@@ -20,11 +23,13 @@ import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -79,20 +84,35 @@ class KafkaApiVersionsTest {
     /// A client that holds a stale address must not use the cluster that now has it; see
     /// https://github.com/linkedin/li-apache-kafka-clients/pull/190.
     @Test
-    void javaClientDoesNotChangeAnotherClusterAtItsBrokersAddress(@TempDir Path directory)
+    void producerDoesNotWriteToAnotherClusterAtItsBrokersAddress(@TempDir Path directory)
             throws Exception {
         var settings = Map.of("kafka.advertised.address", cluster.member(1).address());
+        var topic = new NewTopic("misrouted", Map.of(0, List.of(1)));
         try (var node = TestCluster.singleNode(directory, settings);
-                var misrouted = Admin.create(Map.of("bootstrap.servers", node.address()));
+                var intended = WeirClient.connect(node.address());
                 var other = Admin.create(Map.of("bootstrap.servers", cluster.bootstrap()))) {
-            var topic = new NewTopic("misrouted", 1, (short) 1);
+            intended.admin()
+                    .createTopic(new dev.weir.client.NewTopic(topic.name(), 1, 1, Map.of()), false);
+            other.createTopics(List.of(topic)).all().get();
+            cluster.awaitMetadataSync();
 
-            var created =
-                    misrouted.createTopics(
-                            List.of(topic), new CreateTopicsOptions().timeoutMs(2_000));
+            assertThatThrownBy(
+                            () ->
+                                    send(
+                                            node,
+                                            topic.name(),
+                                            Map.of(
+                                                    "delivery.timeout.ms",
+                                                    1_500,
+                                                    "request.timeout.ms",
+                                                    1_000,
+                                                    "max.block.ms",
+                                                    1_500)))
+                    .hasCauseInstanceOf(TimeoutException.class);
 
-            assertThatThrownBy(created.all()::get).hasCauseInstanceOf(TimeoutException.class);
-            assertThat(other.listTopics().names().get()).doesNotContain(topic.name());
+            var unchecked =
+                    send(node, topic.name(), Map.of("metadata.cluster.check.enable", false));
+            assertThat(unchecked.offset()).as("the first offset in the other cluster").isZero();
         }
     }
 
@@ -121,6 +141,17 @@ class KafkaApiVersionsTest {
                                 assertThat(client.isClosed()).as("closed after %s", api).isTrue();
                             }
                         });
+    }
+
+    private static RecordMetadata send(TestNode node, String topic, Map<String, ?> settings)
+            throws Exception {
+        var config = new HashMap<String, Object>(settings);
+        config.put("bootstrap.servers", node.address());
+        config.put("enable.idempotence", false);
+        try (var producer =
+                new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+            return producer.send(new ProducerRecord<>(topic, "record")).get();
+        }
     }
 
     private static short newest(KafkaApi api) {
