@@ -170,11 +170,8 @@ final class LocalSchemaService implements SchemaService {
         if (origin.isEmpty()) {
             // Printing can take a schema beyond a limit, and every node must be able to parse it.
             try (var permit = workMemory.open(caller)) {
-                var _ =
-                        SchemaAnalyzer.parse(
-                                analysis.source,
-                                ParseCapacity.ofCluster(node.metadata().image()),
-                                permit);
+                SchemaAnalyzer.requireValidAsNew(
+                        analysis.source, ParseCapacity.ofCluster(node.metadata().image()), permit);
             }
         }
         // The canonical text can be much longer than the request's.
@@ -407,9 +404,7 @@ final class LocalSchemaService implements SchemaService {
                     var reader = currentReader(caller, view);
                     var subject = resolve(caller, reader, name);
                     var scope = reader.compatibilityScope(subject, version);
-                    return compare(
-                            caller,
-                            reader,
+                    var analysis =
                             analyze(
                                     caller,
                                     reader,
@@ -417,8 +412,14 @@ final class LocalSchemaService implements SchemaService {
                                     withContract(reader, subject, definition),
                                     Form.CANONICAL,
                                     false,
-                                    _ -> false),
-                            scope);
+                                    _ -> false);
+                    if (!analysis.source.references().isEmpty()) {
+                        try (var permit = workMemory.open(caller)) {
+                            SchemaAnalyzer.requireValidAsNew(
+                                    analysis.source, ParseCapacity.FULL, permit);
+                        }
+                    }
+                    return compare(caller, reader, analysis, scope);
                 };
         return withMemory(caller, SchemaSizes.heapBytes(definition), () -> onPool(caller, check));
     }

@@ -30,14 +30,30 @@ final class SchemaAnalyzer {
     /// gRPC sends an error in trailers of at most 8 KiB, in Base64, and with its message twice.
     private static final int MAX_ERROR_BYTES = 5_000;
 
+    private interface Parser {
+        ParsedSchema parse(SchemaSource source, WorkBudget budget) throws InvalidSchemaException;
+    }
+
     private SchemaAnalyzer() {}
 
     /// @throws ApiException `INVALID_SCHEMA`, the error of [ParseCapacity#exceeded], or the
     ///   permit's retriable error
     static ParsedSchema parse(
             SchemaSource source, ParseCapacity capacity, SchemaMemoryPermit permit) {
+        return run(SchemaParser::parse, source, capacity, permit);
+    }
+
+    /// Checks that a schema may become a new version. Beyond [#parse], this refuses conflicting
+    /// references, which stored schemas can have.
+    static void requireValidAsNew(
+            SchemaSource source, ParseCapacity capacity, SchemaMemoryPermit permit) {
+        var _ = run(SchemaParser::parseNew, source, capacity, permit);
+    }
+
+    private static ParsedSchema run(
+            Parser parser, SchemaSource source, ParseCapacity capacity, SchemaMemoryPermit permit) {
         try {
-            return SchemaParser.parse(source, permit.attach(new WorkBudget(capacity.steps())));
+            return parser.parse(source, permit.attach(new WorkBudget(capacity.steps())));
         } catch (InvalidSchemaException e) {
             throw SchemaError.INVALID_SCHEMA.toException("Invalid schema: " + e.getMessage());
         } catch (WorkBudget.ExceededException _) {
@@ -114,8 +130,7 @@ final class SchemaAnalyzer {
             return parsed;
         }
         try {
-            return SchemaParser.parse(
-                    new SchemaSource(source.type(), text, source.dependencies()), budget(permit));
+            return SchemaParser.parse(source.withText(text), budget(permit));
         } catch (InvalidSchemaException | WorkBudget.ExceededException _) {
             // The first result is not kept, because the permit covers only one at a time.
             return parse(source, ParseCapacity.FULL, permit);
