@@ -5,10 +5,15 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import org.apache.flink.avro.registry.confluent.shaded.io.confluent.kafka.schemaregistry.avro.AvroSchema;
 import org.apache.flink.avro.registry.confluent.shaded.io.confluent.kafka.schemaregistry.client.CachedSchemaRegistryClient;
 import org.apache.flink.avro.registry.confluent.shaded.io.confluent.kafka.schemaregistry.client.SchemaRegistryClient;
+import org.apache.flink.avro.registry.confluent.shaded.io.confluent.kafka.schemaregistry.client.rest.entities.Metadata;
 import org.apache.flink.avro.registry.confluent.shaded.io.confluent.kafka.schemaregistry.client.rest.entities.SchemaReference;
 import org.apache.flink.avro.registry.confluent.shaded.io.confluent.kafka.schemaregistry.client.rest.exceptions.RestClientException;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,8 +41,11 @@ public class ConfluentClient {
         checkSettings(subject);
         checkReference(arguments[1] + "/invoice", subject);
         checkDeletion(subject);
+        checkVersionProperty(arguments[1] + "/numbered");
         if (urls.getFirst().startsWith("https:")) {
             checkDenials();
+        } else {
+            checkRulesByHand(arguments[1] + "-rules");
         }
     }
 
@@ -48,6 +56,7 @@ public class ConfluentClient {
 
         int id = connect().register(subject, first);
         assertThat(connect().register(subject, first)).isEqualTo(id);
+        assertThat(connect().registerWithResponse(subject, first, false).getSchema()).isNull();
         assertThat(connect().getId(subject, first)).isEqualTo(id);
         assertThat(connect().getSchemaById(id)).isEqualTo(first);
         assertThat(connect().getAllSubjectsById(id)).contains(subject);
@@ -90,6 +99,9 @@ public class ConfluentClient {
         int id = connect().register(subject, invoice);
 
         assertThat(connect().getSchemaById(id)).isEqualTo(invoice);
+        var generated = new AvroSchema(invoice.rawSchema().toString());
+        assertThat(connect().getId(subject, generated)).isEqualTo(id);
+        assertThat(connect().register(subject, generated)).isEqualTo(id);
         assertFails(42206, () -> connect().deleteSubject(referenced));
         connect().deleteSubject(subject);
         connect().deleteSubject(subject, true);
@@ -104,6 +116,37 @@ public class ConfluentClient {
         assertThat(connect().deleteSubject(subject)).containsExactly(2);
         assertThat(connect().deleteSubject(subject, true)).containsExactly(1, 2);
         assertFails(40401, () -> connect().getAllVersions(subject));
+    }
+
+    private static void checkVersionProperty(String subject) throws Exception {
+        var metadata = new Metadata(null, Map.of("confluent:version", "1"), null);
+        int id = connect().register(subject, order(ID).copy(metadata, null));
+        int nextId = connect().register(subject, order(""));
+
+        assertThat(connect().getId(subject, order(ID))).isEqualTo(id);
+        assertThat(connect().getSchemaById(nextId).metadata().getProperties())
+                .containsEntry("confluent:version", "2");
+    }
+
+    /// Adds a rule as a script does, and then makes the calls of a deserializer and a serializer.
+    private static void checkRulesByHand(String subject) throws Exception {
+        connect().register(subject, order(ID));
+        var body = "{'ruleSet':{'domainRules':[{'name':'a','type':'CEL','tags':['Y','X']}]}}";
+        var request =
+                HttpRequest.newBuilder(
+                                URI.create(urls.getFirst() + "/subjects/" + subject + "/versions"))
+                        .header("Content-Type", "application/json")
+                        .POST(HttpRequest.BodyPublishers.ofString(body.replace('\'', '"')));
+        try (var http = HttpClient.newHttpClient()) {
+            var response = http.send(request.build(), HttpResponse.BodyHandlers.ofString());
+            assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
+        }
+
+        var fetched = connect().getSchemaById(connect().getLatestSchemaMetadata(subject).getId());
+        assertThat(connect().getVersion(subject, fetched)).isEqualTo(2);
+        var inheriting = connect().registerWithResponse(subject, order(""), false);
+        assertThat(inheriting.getSchema()).isNotNull();
+        assertThat(inheriting.getRuleSet()).isEqualTo(fetched.ruleSet());
     }
 
     private static void checkDenials() {

@@ -4,6 +4,7 @@ package dev.weir.broker.rest;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 
+import dev.weir.broker.service.schema.model.ContractValues;
 import dev.weir.broker.service.schema.model.RegisteredSchema;
 import dev.weir.broker.service.schema.model.SchemaDefinition;
 import dev.weir.broker.service.schema.model.SchemaRegistration;
@@ -11,6 +12,7 @@ import dev.weir.broker.service.schema.model.SchemaVersion;
 import dev.weir.schema.SchemaType;
 
 import java.io.StringReader;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -20,12 +22,37 @@ final class SchemaJson {
     private SchemaJson() {}
 
     static SchemaDefinition definition(RequestJson body) {
+        return definition(body, body.requiredText("schema"));
+    }
+
+    /// Reads a registration, which needs no text if it only changes the metadata or the rules.
+    static SchemaDefinition registeredDefinition(RequestJson body) {
+        // Rules select fields by their tags, so an ignored tag could leave a field unencrypted.
+        for (var name : List.of("schemaTagsToAdd", "schemaTagsToRemove")) {
+            if (!body.objects(name).isEmpty()) {
+                throw unsupportedTags(name);
+            }
+        }
+        if (body.text("propagateSchemaTags").filter(Boolean::parseBoolean).isPresent()) {
+            throw unsupportedTags("propagateSchemaTags");
+        }
+        var definition = definition(body, body.text("schema").orElse(""));
+        return definition.hasContract() && origin(body).isEmpty() ? definition : definition(body);
+    }
+
+    private static RestException unsupportedTags(String name) {
+        return RequestJson.invalid(
+                name,
+                "is not supported; put the tags into the schema's text or into metadata.tags");
+    }
+
+    private static SchemaDefinition definition(RequestJson body, String text) {
         var type =
                 body.constant(
                         "schemaType", SchemaType.class, RestException.INVALID_BODY, "schema type");
         return new SchemaDefinition(
                 type.orElse(SchemaType.AVRO),
-                body.requiredText("schema"),
+                text,
                 body.objects("references").stream().map(SchemaJson::reference).toList(),
                 body.objectText("metadata"),
                 body.objectText("ruleSet"));
@@ -67,6 +94,14 @@ final class SchemaJson {
         return json;
     }
 
+    /// Returns the identifiers of a version, without its schema.
+    static JsonObject ofIdentifiers(SchemaVersion version) {
+        var json = ofSubjectVersion(version.subject(), version.version());
+        json.addProperty("id", version.schema().id());
+        json.addProperty("guid", version.schema().guid().toString());
+        return json;
+    }
+
     static JsonObject ofSubjectVersion(String subject, int version) {
         var json = new JsonObject();
         json.addProperty("subject", subject);
@@ -92,10 +127,16 @@ final class SchemaJson {
             }
             json.add("references", references);
         }
-        stored(definition.metadataJson()).ifPresent(metadata -> json.add("metadata", metadata));
-        stored(definition.ruleSetJson()).ifPresent(rules -> json.add("ruleSet", rules));
+        metadata(definition).ifPresent(metadata -> json.add("metadata", metadata));
+        // Clients in other languages than Java rely on the registry for the defaults of a rule.
+        stored(definition.ruleSetJson())
+                .ifPresent(rules -> json.add("ruleSet", ContractValues.ofRuleSet(rules)));
         json.addProperty("schema", text);
         return json;
+    }
+
+    static Optional<JsonObject> metadata(SchemaDefinition definition) {
+        return stored(definition.metadataJson()).map(ContractValues::ofMetadata);
     }
 
     /// Parses an object that the registry stores without interpreting it. A gRPC client can store

@@ -4,6 +4,8 @@ package dev.weir.broker.rest;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
 
+import dev.weir.broker.service.schema.model.ContractValues;
+import dev.weir.broker.service.schema.model.SchemaDefinition;
 import dev.weir.broker.service.schema.model.SchemaError;
 import dev.weir.broker.service.schema.model.SchemaRegistration;
 import dev.weir.broker.service.schema.model.SchemaVersion;
@@ -48,14 +50,33 @@ final class SubjectHandlers {
                 version -> new JsonPrimitive(version.version()));
     }
 
+    /// Omits the schema from the response unless the client needs it. Many of Confluent's 7.x
+    /// serializers would parse it again for every record.
     static CompletableFuture<Void> register(RestCall call) {
+        var given = SchemaJson.registeredDefinition(call.body());
         var registration =
                 new SchemaRegistration(
                         subject(call),
-                        SchemaJson.definition(call.body()),
+                        given,
                         call.target().flag("normalize"),
                         SchemaJson.origin(call.body()));
-        return respond(call, call.service().register(call.caller(), registration));
+        boolean requestsText =
+                given.text().isBlank() || !call.target().parameter("format").isEmpty();
+        return call.service()
+                .register(call.caller(), registration)
+                .thenCompose(
+                        version ->
+                                call.respond(
+                                        call.textOf(version.schema()),
+                                        text ->
+                                                requestsText || hasOtherContract(version, given)
+                                                        ? SchemaJson.ofVersion(version, text)
+                                                        : SchemaJson.ofIdentifiers(version)));
+    }
+
+    private static boolean hasOtherContract(SchemaVersion version, SchemaDefinition given) {
+        return !ContractValues.of(given)
+                .selects(ContractValues.of(version.schema().definition()), version.version());
     }
 
     static CompletableFuture<Void> lookup(RestCall call) {
@@ -113,7 +134,7 @@ final class SubjectHandlers {
 
     private static boolean hasProperties(
             SchemaVersion version, List<String> keys, List<String> values) {
-        var metadata = SchemaJson.stored(version.schema().definition().metadataJson());
+        var metadata = SchemaJson.metadata(version.schema().definition());
         return metadata.isPresent()
                 && metadata.get().get("properties") instanceof JsonObject properties
                 && IntStream.range(0, keys.size())

@@ -56,9 +56,10 @@ class RestApiTest {
         assertThat(client.get(byId).schema()).contains("Größe");
         assertThat(client.get("/schemas/guids/" + guid).id()).isEqualTo(registered.id());
         assertThat(client.get(byId + "/subjects").ok()).isEqualTo("[\"rest-life\"]");
-        assertThat(client.call("POST /subjects/rest-life", first).ok()).isEqualTo(registered.ok());
+        var found = client.call("POST /subjects/rest-life", first);
+        assertThat(found.json().asMap()).containsAllEntriesOf(registered.json().asMap());
         assertThat(client.get("/subjects/rest-life/versions/latest/schema").ok())
-                .isEqualTo(registered.schema());
+                .isEqualTo(found.schema());
         client.register("rest-life", avro("Life", "{'name':'zip','type':'int'}"))
                 .assertError(409, "zip", "default");
 
@@ -223,7 +224,8 @@ class RestApiTest {
 
         var version = client.register("rest-contract", given).ok();
 
-        assertThat(version.replace('"', '\''))
+        var defaults = "'disabled':false,'kind':'TRANSFORM','mode':'WRITEREAD',";
+        assertThat(version.replace('"', '\'').replace(defaults, ""))
                 .contains(
                         "{'properties':{'a':'d','b':'s','c':'o'},'sensitive':['a','b']}",
                         "[{'name':'z'},{'name':'y'},{'name':'x','type':'ENCRYPT'}]");

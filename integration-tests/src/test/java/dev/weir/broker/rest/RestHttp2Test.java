@@ -38,9 +38,8 @@ class RestHttp2Test {
     void stalledAndResetStreamsDoNotAffectOtherRequestsOrGrpc() {
         var doc = "x".repeat(200_000);
         var body = schema("AVRO", "{'type':'fixed','name':'F','size':1,'doc':'" + doc + "'}");
-        assertThat(client.call("POST", "/subjects/h2/versions", body))
-                .startsWith("200 ")
-                .contains(doc);
+        assertThat(client.call("POST", "/subjects/h2/versions", body)).startsWith("200 ");
+        assertThat(client.call("POST", "/subjects/h2", body)).startsWith("200 ").contains(doc);
         var upload = client.start("POST", "/subjects/h2-reset/versions").send(body, false);
         var download = client.start("GET", "/subjects/h2/versions/1").stopReading().send("", true);
         await("the window is full").until(() -> download.transcript().length() > 65_535);

@@ -80,7 +80,7 @@ class RestHttpTest {
         var slow = client.request("POST /subjects/http-order/versions", schema("AVRO", "'bytes'"));
         client.write(slow + client.request("GET /contexts", "").repeat(50));
 
-        assertThat(client.read().schema()).contains("bytes");
+        assertThat(client.read().ok()).contains("http-order");
         for (int i = 0; i < 50; i++) {
             assertThat(client.read().ok()).isEqualTo("[\".\"]");
         }

@@ -4,12 +4,15 @@ package dev.weir.broker.service.schema;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.error.Failures;
+import dev.weir.broker.foundation.error.MessageSanitizer;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.schema.SchemaStore.View;
+import dev.weir.broker.service.schema.model.DataContracts;
 import dev.weir.broker.service.schema.model.RegisteredSchema;
 import dev.weir.broker.service.schema.model.SchemaDefinition;
 import dev.weir.broker.service.schema.model.SchemaDetails;
+import dev.weir.broker.service.schema.model.SchemaError;
 import dev.weir.broker.service.schema.model.SchemaKey;
 import dev.weir.broker.service.schema.model.SchemaRegistration;
 import dev.weir.broker.service.schema.model.SchemaService;
@@ -32,6 +35,7 @@ import dev.weir.broker.service.schema.state.SchemaSizes;
 import dev.weir.broker.service.schema.state.SettingsAlteration;
 import dev.weir.broker.service.schema.state.VersionDeletion;
 import dev.weir.broker.service.schema.state.VersionRegistration;
+import dev.weir.broker.service.schema.state.VersionSearch;
 import dev.weir.common.feature.FeatureLevels;
 import dev.weir.schema.ParsedSchema;
 import dev.weir.schema.SchemaSource;
@@ -78,6 +82,7 @@ final class LocalSchemaService implements SchemaService {
     private final SubjectAccess access;
     private final SchemaWorkMemory workMemory;
     private final Function<RequestContext, Executor> executors;
+    private final InlinedSchemaMatcher inlined;
     private final OwnerTaskLimiter analyses = new OwnerTaskLimiter(MAX_ANALYSES_PER_OWNER);
 
     LocalSchemaService(
@@ -91,6 +96,7 @@ final class LocalSchemaService implements SchemaService {
         this.access = access;
         this.executors = executors;
         this.workMemory = workMemory;
+        this.inlined = new InlinedSchemaMatcher(node, workMemory);
     }
 
     @Override
@@ -115,13 +121,44 @@ final class LocalSchemaService implements SchemaService {
 
     private CompletableFuture<NextStep<Optional<SchemaVersion>>> prepare(
             RequestContext caller, View view, SchemaRegistration request) {
-        var reader = reader(caller, view);
         var origin = request.origin();
         // A migration or restore also copies the versions that an alias hides.
         var subject =
                 origin.isPresent() && origin.get().ignoresMode()
                         ? request.subject()
                         : access.resolve(caller, Operation.WRITE, view.state(), request.subject());
+        if (origin.isPresent()) {
+            return CompletableFuture.completedFuture(
+                    prepareImport(caller, view, subject, request.definition(), origin.get()));
+        }
+        var reader = reader(caller, view);
+        var analysis =
+                analyze(
+                        caller,
+                        reader,
+                        subject,
+                        reader.withText(subject, request.definition()),
+                        form(view, subject, request.normalize()),
+                        false,
+                        candidate -> reader.contains(subject, candidate, false));
+        return find(
+                        caller,
+                        reader,
+                        VersionSearch.ofRegistration(reader, subject, analysis.candidate))
+                .thenCompose(
+                        existing ->
+                                existing.isPresent()
+                                        ? CompletableFuture.completedFuture(finished(existing))
+                                        : prepareNew(caller, view, subject, analysis));
+    }
+
+    private NextStep<Optional<SchemaVersion>> prepareImport(
+            RequestContext caller,
+            View view,
+            String subject,
+            SchemaDefinition definition,
+            SchemaRegistration.Origin origin) {
+        var reader = reader(caller, view);
         // A migration or restore keeps even a schema that this node cannot parse, because its
         // clients can parse it, and their records need its id.
         var analysis =
@@ -129,53 +166,56 @@ final class LocalSchemaService implements SchemaService {
                         caller,
                         reader,
                         subject,
-                        request.definition(),
-                        origin.isPresent()
-                                ? Form.AS_GIVEN
-                                : form(view, subject, request.normalize()),
-                        origin.isPresent(),
-                        candidate ->
-                                origin.isPresent()
-                                        ? origin.get().ignoresMode()
-                                        : reader.contains(subject, candidate, false));
-        var scope =
-                origin.isPresent()
-                        ? CompatibilityScope.NONE
-                        : CompatibilityScope.of(view.state(), subject);
+                        definition,
+                        Form.AS_GIVEN,
+                        true,
+                        _ -> origin.ignoresMode());
+        var change =
+                new VersionRegistration(
+                        subject,
+                        reader.withStoredContract(origin.id(), analysis.candidate),
+                        Optional.of(origin),
+                        CompatibilityScope.NONE,
+                        reader.nextVersion(subject),
+                        caller.owner().withoutClientId());
+        var existing = responseWithoutWrite(view, change);
+        if (existing.isPresent()) {
+            return finished(existing.get());
+        }
+        requireCurrent(view);
+        change.requireIdNotLost(view.state(), node.metadata().image());
+        return writing(caller, change);
+    }
+
+    private CompletableFuture<NextStep<Optional<SchemaVersion>>> prepareNew(
+            RequestContext caller, View view, String subject, Analysis given) {
+        var reader = currentReader(caller, view);
+        int version = reader.nextVersion(subject);
+        var completed =
+                DataContracts.withVersion(
+                        reader.withContract(subject, given.candidate.definition()), version);
+        var analysis =
+                new Analysis(
+                        given.candidate.withContractOf(completed),
+                        source(caller, reader, completed));
+        var scope = CompatibilityScope.of(view.state(), subject);
         var change =
                 new VersionRegistration(
                         subject,
                         analysis.candidate,
-                        origin,
+                        Optional.empty(),
                         scope,
+                        version,
                         caller.owner().withoutClientId());
         var existing = responseWithoutWrite(view, change);
         if (existing.isPresent()) {
-            return CompletableFuture.completedFuture(
-                    () -> CompletableFuture.completedFuture(existing.get()));
+            return CompletableFuture.completedFuture(finished(existing.get()));
         }
-        requireCurrent(view);
-        change.requireIdNotLost(view.state(), node.metadata().image());
-        var inheriting =
-                origin.isPresent()
-                        ? request.definition()
-                        : withContract(reader, subject, request.definition());
-        if (!inheriting.equals(request.definition())) {
-            return prepare(
-                    caller,
-                    view,
-                    new SchemaRegistration(
-                            request.subject(), inheriting, request.normalize(), origin));
+        // Printing can take a schema beyond a limit, and every node must be able to parse it.
+        try (var permit = workMemory.open(caller)) {
+            SchemaAnalyzer.requireValidAsNew(
+                    analysis.source, ParseCapacity.ofCluster(node.metadata().image()), permit);
         }
-        if (origin.isEmpty()) {
-            // Printing can take a schema beyond a limit, and every node must be able to parse it.
-            try (var permit = workMemory.open(caller)) {
-                SchemaAnalyzer.requireValidAsNew(
-                        analysis.source, ParseCapacity.ofCluster(node.metadata().image()), permit);
-            }
-        }
-        // The canonical text can be much longer than the request's.
-        long storedBytes = SchemaSizes.heapBytes(analysis.candidate.definition());
         return compare(caller, reader, analysis, scope)
                 .thenApply(
                         conflicts -> {
@@ -183,17 +223,30 @@ final class LocalSchemaService implements SchemaService {
                             if (!refusals.isEmpty()) {
                                 throw SchemaAnalyzer.incompatible(scope.level(), refusals);
                             }
-                            return () ->
-                                    withMemory(
-                                            caller, storedBytes, () -> store.write(caller, change));
+                            return writing(caller, change);
                         });
     }
 
-    /// Returns a definition with the metadata and rules that it gets as a new version.
-    private static SchemaDefinition withContract(
-            RegistryReader reader, String subject, SchemaDefinition given) {
-        return DataContracts.apply(
-                reader.state().settings(subject).effective(), reader.withInherited(subject, given));
+    private static <T> NextStep<T> finished(T result) {
+        return () -> CompletableFuture.completedFuture(result);
+    }
+
+    private NextStep<Optional<SchemaVersion>> writing(
+            RequestContext caller, VersionRegistration change) {
+        // The canonical text can be much longer than the request's.
+        long storedBytes = SchemaSizes.heapBytes(change.candidate().definition());
+        return () -> withMemory(caller, storedBytes, () -> store.write(caller, change));
+    }
+
+    /// Finds the version that a request means. Runs and completes on the thread pool.
+    private CompletableFuture<Optional<SchemaVersion>> find(
+            RequestContext caller, RegistryReader reader, VersionSearch search) {
+        var found = search.findWithSameReferences();
+        var result =
+                found.isPresent()
+                        ? CompletableFuture.completedFuture(found)
+                        : inlined.find(caller, reader, search, executors.apply(caller));
+        return result.thenApply(version -> version.map(reader::describe));
     }
 
     private String resolve(RequestContext caller, RegistryReader reader, String name) {
@@ -355,13 +408,11 @@ final class LocalSchemaService implements SchemaService {
             SchemaDefinition definition,
             boolean normalize,
             boolean includesDeleted) {
-        Function<View, SchemaVersion> query =
+        Function<View, CompletableFuture<SchemaVersion>> query =
                 view -> {
                     var reader = reader(caller, view);
                     var subject = resolve(caller, reader, name);
                     reader.requireSubject(subject, includesDeleted);
-                    Predicate<SchemaCandidate> exists =
-                            candidate -> reader.contains(subject, candidate, includesDeleted);
                     var analysis =
                             analyze(
                                     caller,
@@ -370,30 +421,24 @@ final class LocalSchemaService implements SchemaService {
                                     definition,
                                     form(view, subject, normalize),
                                     true,
-                                    exists);
-                    var inheriting = withContract(reader, subject, definition);
-                    if (!inheriting.equals(definition) && !exists.test(analysis.candidate)) {
-                        analysis =
-                                analyze(
-                                        caller,
-                                        reader,
-                                        subject,
-                                        inheriting,
-                                        form(view, subject, normalize),
-                                        true,
-                                        exists);
-                    }
-                    return reader.lookup(subject, analysis.candidate, includesDeleted);
+                                    each -> reader.contains(subject, each, includesDeleted));
+                    var search =
+                            VersionSearch.ofLookup(
+                                    reader, subject, analysis.candidate, includesDeleted);
+                    return find(caller, reader, search)
+                            .thenApply(found -> found.orElseThrow(() -> notFound(view, subject)));
                 };
         return withMemory(
                 caller,
                 SchemaSizes.heapBytes(definition),
-                () ->
-                        onPool(
-                                caller,
-                                view ->
-                                        CompletableFuture.completedFuture(
-                                                findIn(view, () -> query.apply(view)))));
+                () -> onPool(caller, view -> findIn(view, () -> query.apply(view))));
+    }
+
+    /// Returns the error of a lookup without a match, or throws if the state may be outdated.
+    private static ApiException notFound(View view, String subject) {
+        requireCurrent(view);
+        return SchemaError.SCHEMA_NOT_FOUND.toException(
+                "Schema not found in subject " + MessageSanitizer.quote(subject));
     }
 
     @Override
@@ -409,7 +454,7 @@ final class LocalSchemaService implements SchemaService {
                                     caller,
                                     reader,
                                     subject,
-                                    withContract(reader, subject, definition),
+                                    reader.withContract(subject, definition),
                                     Form.CANONICAL,
                                     false,
                                     _ -> false);

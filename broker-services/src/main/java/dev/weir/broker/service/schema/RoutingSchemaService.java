@@ -7,6 +7,7 @@ import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.service.schema.model.DataContracts;
 import dev.weir.broker.service.schema.model.RegisteredSchema;
 import dev.weir.broker.service.schema.model.SchemaDefinition;
 import dev.weir.broker.service.schema.model.SchemaDetails;

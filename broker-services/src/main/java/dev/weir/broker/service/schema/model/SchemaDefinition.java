@@ -30,4 +30,14 @@ public record SchemaDefinition(
     public SchemaDefinition(SchemaType type, String text) {
         this(type, text, List.of(), "", "");
     }
+
+    /// Returns whether there is metadata or a rule set, even an empty one.
+    public boolean hasContract() {
+        return !metadataJson.isEmpty() || !ruleSetJson.isEmpty();
+    }
+
+    /// Returns a copy with other metadata and rules.
+    public SchemaDefinition withContract(String metadata, String ruleSet) {
+        return new SchemaDefinition(type, text, references, metadata, ruleSet);
+    }
 }

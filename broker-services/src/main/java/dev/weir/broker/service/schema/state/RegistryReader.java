@@ -4,6 +4,8 @@ package dev.weir.broker.service.schema.state;
 import static dev.weir.broker.foundation.error.MessageSanitizer.quote;
 
 import dev.weir.broker.service.schema.model.CompatibilityLevel;
+import dev.weir.broker.service.schema.model.ContractValues;
+import dev.weir.broker.service.schema.model.DataContracts;
 import dev.weir.broker.service.schema.model.RegisteredSchema;
 import dev.weir.broker.service.schema.model.SchemaDefinition;
 import dev.weir.broker.service.schema.model.SchemaDetails;
@@ -21,6 +23,7 @@ import dev.weir.schema.SchemaSource;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
@@ -102,37 +105,82 @@ public record RegistryReader(RegistryState state, Predicate<String> isVisible) {
         }
     }
 
-    public SchemaVersion lookup(
-            String subject, SchemaCandidate candidate, boolean includesDeleted) {
-        return candidate
-                .findIn(state, subject, includesDeleted, true)
-                .map(state::describe)
-                .orElseThrow(
-                        () ->
-                                SchemaError.SCHEMA_NOT_FOUND.toException(
-                                        "Schema not found in subject " + quote(subject)));
+    /// Returns a version that a [VersionSearch] has found.
+    public SchemaVersion describe(Version version) {
+        return state.describe(version);
     }
 
-    /// Completes a definition that lacks metadata or rules with those of the subject's latest
-    /// version, as Confluent's registry does. Otherwise a serializer's registration would remove
-    /// rules on which other clients rely, such as the encryption of a field.
-    public SchemaDefinition withInherited(String subject, SchemaDefinition given) {
+    /// Returns the exact fingerprint of a version, which also covers the schemas that it refers to.
+    /// The string is reachable for as long as a state has the schema.
+    public String fingerprint(Version version) {
+        return state.content(version.id()).fingerprints().exact();
+    }
+
+    /// Returns the number of the subject's next version, which is negative if none is left.
+    public int nextVersion(String subject) {
+        return state.subject(subject).lastNumber() + 1;
+    }
+
+    /// Completes a registration that has only metadata or rules from the subject's latest version.
+    public SchemaDefinition withText(String subject, SchemaDefinition given) {
+        if (!given.text().isBlank() || !given.hasContract()) {
+            return given;
+        }
         var latest =
-                state.subject(subject)
-                        .find(SchemaVersion.LATEST, false)
-                        .map(each -> state.describe(each).schema().definition())
-                        .orElse(given);
-        return new SchemaDefinition(
-                given.type(),
-                given.text(),
-                given.references(),
-                given.metadataJson().isEmpty() ? latest.metadataJson() : given.metadataJson(),
-                given.ruleSetJson().isEmpty() ? latest.ruleSetJson() : given.ruleSetJson());
+                latest(subject)
+                        .orElseThrow(
+                                () ->
+                                        SchemaError.INVALID_SCHEMA.toException(
+                                                "Invalid schema: it has no text, and subject "
+                                                        + quote(subject)
+                                                        + " has no version that could supply one;"
+                                                        + " register a schema first"));
+        return withContract(
+                subject, latest.withContract(given.metadataJson(), given.ruleSetJson()));
     }
 
-    /// Returns whether a version of the subject has a schema, or one with its normalized form.
+    /// Returns a definition with the metadata and rules that it gets as a new version, apart from
+    /// the value of `confluent:version`.
+    ///
+    /// If it lacks either, it inherits that of the latest version, as in Confluent's registry.
+    /// Otherwise a serializer's registration would remove rules on which other clients rely, such
+    /// as the encryption of a field.
+    public SchemaDefinition withContract(String subject, SchemaDefinition given) {
+        var latest = latest(subject).orElse(given);
+        return DataContracts.apply(
+                state.settings(subject).effective(),
+                given.withContract(
+                        given.metadataJson().isEmpty()
+                                ? latest.metadataJson()
+                                : given.metadataJson(),
+                        given.ruleSetJson().isEmpty()
+                                ? latest.ruleSetJson()
+                                : given.ruleSetJson()));
+    }
+
+    private Optional<SchemaDefinition> latest(String subject) {
+        return state.subject(subject)
+                .find(SchemaVersion.LATEST, false)
+                .map(each -> state.describe(each).schema().definition());
+    }
+
+    /// Gives an imported schema the stored text of its id's metadata and rules, if they have the
+    /// same values. The REST API does not return that text.
+    public SchemaCandidate withStoredContract(int id, SchemaCandidate imported) {
+        return state.findContent(id)
+                .flatMap(SchemaRecord.Content::definition)
+                .filter(
+                        stored ->
+                                ContractValues.of(stored)
+                                        .isSameAs(ContractValues.of(imported.definition())))
+                .map(imported::withContractOf)
+                .orElse(imported);
+    }
+
+    /// Returns whether a version of the subject has a schema's text or its normalized form, with
+    /// any metadata and rules.
     public boolean contains(String subject, SchemaCandidate candidate, boolean includesDeleted) {
-        return candidate.findIn(state, subject, includesDeleted, true).isPresent();
+        return !candidate.findTextIn(state, subject, includesDeleted, true).isEmpty();
     }
 
     /// Returns the scope of an explicit compatibility check.

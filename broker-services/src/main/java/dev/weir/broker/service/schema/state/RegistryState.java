@@ -40,6 +40,11 @@ public final class RegistryState {
             return settings.subject();
         }
 
+        /// Returns the highest version number, even a soft-deleted one, or 0.
+        int lastNumber() {
+            return versions.isEmpty() ? 0 : versions.lastKey();
+        }
+
         Stream<Version> newestFirst(boolean includesDeleted) {
             return versions.descendingMap().values().stream()
                     .filter(each -> includesDeleted || !each.isDeleted());

@@ -3,10 +3,13 @@ package dev.weir.broker.service.schema.state;
 
 import dev.weir.broker.service.schema.model.SchemaDefinition;
 import dev.weir.broker.service.schema.model.SchemaDefinition.Reference;
+import dev.weir.broker.service.schema.state.SchemaFingerprints.Hasher;
 
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 
 /// The schema of a request, in the form in which the registry compares and stores it.
@@ -14,12 +17,16 @@ import java.util.function.Function;
 /// @param referenceIds the ids that the definition's references had when it was parsed
 /// @param isNormalized whether the request or the subject's settings ask for normalization
 /// @param allowsEquivalent whether a schema with the same normalized fingerprint may stand in
+/// @param exactHasher computes the exact fingerprint for other metadata and rules
+/// @param normalizedHasher the same for the normalized fingerprint
 public record SchemaCandidate(
         SchemaDefinition definition,
         SchemaFingerprints fingerprints,
         List<Integer> referenceIds,
         boolean isNormalized,
-        boolean allowsEquivalent) {
+        boolean allowsEquivalent,
+        Hasher exactHasher,
+        Hasher normalizedHasher) {
 
     /// The form in which the text of a schema is stored.
     public enum Form {
@@ -59,17 +66,46 @@ public record SchemaCandidate(
         var equivalence =
                 form == Form.NORMALIZED
                         ? normalized
-                        : copy(given, normalizedText + String.join(",", countedMapEntries), sorted);
+                        : copy(
+                                given,
+                                SchemaFingerprints.equivalenceText(
+                                        normalizedText, countedMapEntries),
+                                sorted);
         Function<Reference, String> referenced =
                 each -> state.content(idOf(state, each)).fingerprints().exact();
+        var exactHasher = new Hasher(exact, referenced);
+        var normalizedHasher = new Hasher(equivalence, referenced);
         return new SchemaCandidate(
                 stored,
-                new SchemaFingerprints(
-                        SchemaFingerprints.hash(exact, referenced),
-                        SchemaFingerprints.hash(equivalence, referenced)),
+                fingerprints(exactHasher, normalizedHasher, stored),
                 referenceIds(state, stored),
                 form == Form.NORMALIZED,
-                form != Form.NORMALIZED || countedMapEntries.isEmpty());
+                form != Form.NORMALIZED || countedMapEntries.isEmpty(),
+                exactHasher,
+                normalizedHasher);
+    }
+
+    /// Returns this schema with the metadata and rules of another definition, without parsing it.
+    public SchemaCandidate withContractOf(SchemaDefinition other) {
+        if (other.metadataJson().equals(definition.metadataJson())
+                && other.ruleSetJson().equals(definition.ruleSetJson())) {
+            return this;
+        }
+        return new SchemaCandidate(
+                definition.withContract(other.metadataJson(), other.ruleSetJson()),
+                fingerprints(exactHasher, normalizedHasher, other),
+                referenceIds,
+                isNormalized,
+                allowsEquivalent,
+                exactHasher,
+                normalizedHasher);
+    }
+
+    private static SchemaFingerprints fingerprints(
+            Hasher exact, Hasher normalized, SchemaDefinition contract) {
+        return new SchemaFingerprints(
+                exact.hash(contract.metadataJson(), contract.ruleSetJson()),
+                normalized.hash(contract.metadataJson(), contract.ruleSetJson()));
     }
 
     static List<Integer> referenceIds(RegistryState state, SchemaDefinition definition) {
@@ -102,7 +138,42 @@ public record SchemaCandidate(
                         && content.definition().equals(Optional.of(definition)));
     }
 
-    /// Finds the latest version of a subject that has this schema.
+    private boolean isEquivalentTo(SchemaRecord.Content content) {
+        return allowsEquivalent
+                && content.fingerprints().normalized().equals(fingerprints.normalized());
+    }
+
+    /// Returns the versions that have this text and these references, whatever their metadata and
+    /// rules. The newest come first, and those that are only equivalent follow all others.
+    ///
+    /// A stored fingerprint covers the version's own metadata and rules, so this hashes them again.
+    List<SchemaRecord.Version> findTextIn(
+            RegistryState state,
+            String subject,
+            boolean includesDeleted,
+            boolean acceptsEquivalent) {
+        var references = Set.copyOf(definition.references());
+        var same = new ArrayList<SchemaRecord.Version>();
+        var equivalent = new ArrayList<SchemaRecord.Version>();
+        for (var version : state.subject(subject).newestFirst(includesDeleted).toList()) {
+            var stored = state.content(version.id());
+            // This also limits the bytes to hash to about the size of the subject.
+            if (!Set.copyOf(stored.references()).equals(references)) {
+                continue;
+            }
+            var adapted = withContractOf(stored.schema().definition());
+            if (adapted.isSameAs(stored)) {
+                same.add(version);
+            } else if (acceptsEquivalent && adapted.isEquivalentTo(stored)) {
+                equivalent.add(version);
+            }
+        }
+        same.addAll(equivalent);
+        return same;
+    }
+
+    /// Finds the latest version of a subject that has this schema, with the same text of its
+    /// metadata and rules. Parses nothing, so the coordinator's thread can call it.
     ///
     /// @param acceptsEquivalent whether to fall back to one with the same normalized form
     Optional<SchemaRecord.Version> findIn(
@@ -116,10 +187,7 @@ public record SchemaCandidate(
             if (isSameAs(stored)) {
                 return Optional.of(version);
             }
-            if (acceptsEquivalent
-                    && equivalent == null
-                    && allowsEquivalent
-                    && stored.fingerprints().normalized().equals(fingerprints.normalized())) {
+            if (acceptsEquivalent && equivalent == null && isEquivalentTo(stored)) {
                 equivalent = version;
             }
         }

@@ -4,6 +4,7 @@ package dev.weir.broker.service.schema.state;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.broker.service.schema.model.SchemaDefinition;
+import dev.weir.schema.SchemaType;
 
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
@@ -21,37 +22,61 @@ import java.util.function.Function;
 ///   Protobuf, it also covers the map entries that the stored text declares
 public record SchemaFingerprints(String exact, String normalized) {
 
-    /// Hashes all components of a definition.
-    ///
-    /// @param referenced returns the exact fingerprint of a referenced schema. The name alone is
-    ///   not enough, because a version number can be used again after a permanent deletion
-    static String hash(
-            SchemaDefinition definition, Function<SchemaDefinition.Reference, String> referenced) {
-        var parts =
-                new ArrayList<>(
+    /// Hashes one text and its references together with any metadata and rules, at a cost that is
+    /// independent of the text's length. Immutable and thread-safe.
+    public static final class Hasher {
+        private final MessageDigest afterText;
+        private final List<String> referenceParts = new ArrayList<>();
+
+        /// @param referenced returns the exact fingerprint of a referenced schema. The name alone
+        ///   is not enough, because a version number can be used again after a permanent deletion
+        Hasher(
+                SchemaDefinition definition,
+                Function<SchemaDefinition.Reference, String> referenced) {
+            try {
+                afterText = MessageDigest.getInstance("SHA-256");
+            } catch (NoSuchAlgorithmException e) {
+                throw new IllegalStateException("the JDK lacks SHA-256", e);
+            }
+            update(afterText, List.of(definition.type().name(), definition.text()));
+            for (var each : definition.references()) {
+                referenceParts.addAll(
                         List.of(
-                                definition.type().name(),
-                                definition.text(),
-                                definition.metadataJson(),
-                                definition.ruleSetJson()));
-        for (var each : definition.references()) {
-            parts.addAll(
-                    List.of(
-                            each.name(),
-                            each.subject(),
-                            Integer.toString(each.version()),
-                            referenced.apply(each)));
+                                each.name(),
+                                each.subject(),
+                                Integer.toString(each.version()),
+                                referenced.apply(each)));
+            }
         }
-        try {
-            var digest = MessageDigest.getInstance("SHA-256");
+
+        String hash(String metadataJson, String ruleSetJson) {
+            try {
+                var digest = (MessageDigest) afterText.clone();
+                update(digest, List.of(metadataJson, ruleSetJson));
+                update(digest, referenceParts);
+                return HexFormat.of().formatHex(digest.digest());
+            } catch (CloneNotSupportedException e) {
+                throw new IllegalStateException("the JDK cannot copy a SHA-256 digest", e);
+            }
+        }
+
+        private static void update(MessageDigest digest, List<String> parts) {
             for (var part : parts) {
                 var bytes = part.getBytes(UTF_8);
                 digest.update(ByteBuffer.allocate(Integer.BYTES).putInt(bytes.length).array());
                 digest.update(bytes);
             }
-            return HexFormat.of().formatHex(digest.digest());
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("the JDK lacks SHA-256", e);
         }
+    }
+
+    /// Returns the normalized fingerprint of a text without references, metadata and rules.
+    public static String ofText(
+            SchemaType type, String normalizedText, List<String> countedMapEntries) {
+        var text = equivalenceText(normalizedText, countedMapEntries);
+        return new Hasher(new SchemaDefinition(type, text), _ -> "").hash("", "");
+    }
+
+    static String equivalenceText(String normalizedText, List<String> countedMapEntries) {
+        return normalizedText + String.join(",", countedMapEntries);
     }
 }

@@ -28,11 +28,14 @@ import java.util.UUID;
 ///
 /// @param origin present for an import
 /// @param scope the versions with which the caller has compared the schema
+/// @param expectedVersion the next version at that time. It must be unchanged if the schema has
+///   metadata or rules, which can contain that number or come from the previous version
 public record VersionRegistration(
         String subject,
         SchemaCandidate candidate,
         Optional<Origin> origin,
         CompatibilityScope scope,
+        int expectedVersion,
         ResourceOwner owner)
         implements RegistryChange<Optional<SchemaVersion>> {
 
@@ -66,6 +69,9 @@ public record VersionRegistration(
             return Accepted.unchanged(Optional.empty());
         }
         var key = nextVersion(state);
+        if (candidate.definition().hasContract() && key.version() != expectedVersion) {
+            return Accepted.unchanged(Optional.empty());
+        }
         var sharedId =
                 candidate
                         .findIn(state, subject, true, false)
@@ -210,8 +216,7 @@ public record VersionRegistration(
     }
 
     private SubjectVersion nextVersion(RegistryState state) {
-        var versions = state.subject(subject).versions();
-        int last = versions.isEmpty() ? 0 : versions.lastKey();
+        int last = state.subject(subject).lastNumber();
         if (last == Integer.MAX_VALUE) {
             throw SchemaError.REGISTRY_FULL.toException(
                     "subject "

@@ -300,6 +300,28 @@ class SchemaShardTest {
         assertThat(List.of(first.hasMore(), last.hasMore())).containsExactly(true, false);
     }
 
+    /// The metadata may contain the version's number, even if no comparison is required.
+    @Test
+    void registrationWithMetadataStartsAgainIfItsVersionNumberWasTaken() {
+        register("a", "x");
+        var prepared = registration("a", "y", Optional.empty());
+        var contract = prepared.candidate().definition().withContract("{}", "");
+        var change =
+                new VersionRegistration(
+                        "a",
+                        prepared.candidate().withContractOf(contract),
+                        Optional.empty(),
+                        prepared.scope(),
+                        prepared.expectedVersion(),
+                        owner);
+        register("a", "z");
+        write(new VersionDeletion("a", 2, false, _ -> true));
+
+        write(change);
+
+        assertThat(reader().nextVersion("a")).isEqualTo(3);
+    }
+
     private RegistryReader reader() {
         return new RegistryReader(shard.state(), _ -> true);
     }
@@ -316,13 +338,21 @@ class SchemaShardTest {
                         List.of(),
                         SchemaCandidate.Form.CANONICAL);
         return new VersionRegistration(
-                subject, candidate, origin, CompatibilityScope.of(shard.state(), subject), owner);
+                subject,
+                candidate,
+                origin,
+                CompatibilityScope.of(shard.state(), subject),
+                reader().nextVersion(subject),
+                owner);
     }
 
     private int register(String subject, String text, Reference... references) {
         var change = registration(subject, text, Optional.empty(), references);
         write(change);
-        return reader().lookup(subject, change.candidate(), false).schema().id();
+        return VersionSearch.ofLookup(reader(), subject, change.candidate(), false)
+                .findWithSameReferences()
+                .orElseThrow()
+                .id();
     }
 
     private void importAs(String subject, String text, int id) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.service.schema;
+package dev.weir.broker.service.schema.model;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
@@ -8,11 +8,6 @@ import com.google.gson.JsonParser;
 import com.google.gson.JsonPrimitive;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
-
-import dev.weir.broker.service.schema.model.SchemaDefinition;
-import dev.weir.broker.service.schema.model.SchemaError;
-import dev.weir.broker.service.schema.model.SchemaOption;
-import dev.weir.broker.service.schema.model.SchemaSettings;
 
 import java.io.IOException;
 import java.io.StringReader;
@@ -28,16 +23,21 @@ import java.util.stream.Collectors;
 /// subject's defaults, the schema's own values, and the subject's overrides. Properties, tags and
 /// rules are replaced by name, and lists of names are joined. The result is part of the schema's
 /// identity, so it has the form of a REST request: sorted members, and none that are null.
+/// [ContractValues] compares contracts whose texts differ.
 ///
 /// Thread-safe.
-final class DataContracts {
+public final class DataContracts {
+
+    /// The metadata property that repeats the number of its version. Confluent's deserializers
+    /// select migration rules by it.
+    static final String VERSION_PROPERTY = "confluent:version";
 
     /// The limits of a REST request. They bound the memory of a tree.
     private static final int MAX_VALUES = 10_000;
 
     private static final int MAX_DEPTH = 32;
 
-    static final String REQUIREMENT =
+    public static final String REQUIREMENT =
             "must be a JSON object with at most "
                     + MAX_VALUES
                     + " values and "
@@ -47,11 +47,8 @@ final class DataContracts {
     private DataContracts() {}
 
     /// Adds the defaults and overrides of `settings`. Throws `INVALID_SCHEMA` for malformed JSON.
-    static SchemaDefinition apply(SchemaSettings settings, SchemaDefinition given) {
-        return new SchemaDefinition(
-                given.type(),
-                given.text(),
-                given.references(),
+    public static SchemaDefinition apply(SchemaSettings settings, SchemaDefinition given) {
+        return given.withContract(
                 merge(
                         settings.option(SchemaOption.DEFAULT_METADATA),
                         given.metadataJson(),
@@ -62,8 +59,19 @@ final class DataContracts {
                         settings.option(SchemaOption.OVERRIDE_RULE_SET)));
     }
 
+    /// Sets `confluent:version` to a version's number, if the metadata has that property.
+    public static SchemaDefinition withVersion(SchemaDefinition given, int version) {
+        if (property(given, VERSION_PROPERTY).isEmpty()) {
+            return given;
+        }
+        var metadata = parse(given.metadataJson());
+        metadata.getAsJsonObject("properties")
+                .addProperty(VERSION_PROPERTY, Integer.toString(version));
+        return given.withContract(metadata.toString(), given.ruleSetJson());
+    }
+
     /// Returns the value of a metadata property, or nothing if it is absent or `name` is empty.
-    static Optional<String> property(SchemaDefinition definition, String name) {
+    public static Optional<String> property(SchemaDefinition definition, String name) {
         return !name.isEmpty()
                         && isValid(definition.metadataJson())
                         && parse(definition.metadataJson()).get("properties")
@@ -74,7 +82,7 @@ final class DataContracts {
     }
 
     /// Returns whether a text is empty or meets the [#REQUIREMENT], without building its tree.
-    static boolean isValid(String json) {
+    public static boolean isValid(String json) {
         if (json.isEmpty()) {
             return true;
         }
@@ -109,7 +117,7 @@ final class DataContracts {
         return json;
     }
 
-    private static JsonObject parse(String json) {
+    static JsonObject parse(String json) {
         return json.isEmpty()
                 ? new JsonObject()
                 : canonical(JsonParser.parseString(requireValid(json))).getAsJsonObject();
@@ -155,7 +163,7 @@ final class DataContracts {
                 .toString();
     }
 
-    private static JsonElement canonical(JsonElement value) {
+    static JsonElement canonical(JsonElement value) {
         if (value instanceof JsonArray array) {
             array.asList().replaceAll(DataContracts::canonical);
         }
