@@ -23,6 +23,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -64,18 +65,17 @@ final class KafkaShareFixture implements AutoCloseable {
 
     /// Returns a subscribed consumer that acknowledges explicitly.
     KafkaShareConsumer<String, String> consumer(String name) {
-        var config =
-                Map.<String, Object>of(
-                        "bootstrap.servers",
-                        bootstrap,
-                        "group.id",
-                        name,
-                        "share.acknowledgement.mode",
-                        "explicit",
-                        "fetch.max.wait.ms",
-                        50,
-                        "metadata.max.age.ms",
-                        500);
+        return consumer(name, Map.of());
+    }
+
+    KafkaShareConsumer<String, String> consumer(String name, Map<String, Object> overrides) {
+        var config = new HashMap<String, Object>();
+        config.put("bootstrap.servers", bootstrap);
+        config.put("group.id", name);
+        config.put("share.acknowledgement.mode", "explicit");
+        config.put("fetch.max.wait.ms", 50);
+        config.put("metadata.max.age.ms", 500);
+        config.putAll(overrides);
         var consumer =
                 new KafkaShareConsumer<>(
                         config, new StringDeserializer(), new StringDeserializer());

@@ -110,7 +110,7 @@ final class SessionFetch {
                 }
             }
             needsPoll = poller.awaitRecords(demand, endMs, wokenUp, caller);
-            if (wokenUp.isDone() || (!needsPoll && BlockingSteps.nowMs() >= endMs)) {
+            if (wokenUp.isDone() || !needsPoll) {
                 return List.of();
             }
             // The permissions may have changed during the wait.

@@ -83,6 +83,7 @@ final class ShareGroupFixture {
     /// Sends the polls of one session.
     final class Session {
         final ShareSessionId id;
+        String memberId = "m";
         long sequence;
         long receivedSequence;
         List<TopicIdPartition> abandoned = List.of();
@@ -106,7 +107,7 @@ final class ShareGroupFixture {
             var poll =
                     new ShareEvent.Poll(
                             id,
-                            "m",
+                            memberId,
                             sequence,
                             receivedSequence,
                             List.of(acknowledgements),

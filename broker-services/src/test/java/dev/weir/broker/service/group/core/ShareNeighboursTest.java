@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.service.group.share.core.Acknowledgement;
 import dev.weir.broker.service.group.share.core.LogVersion;
 import dev.weir.broker.service.group.share.core.ScanOutcome;
+import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.service.group.share.core.ShareDemand;
 import dev.weir.broker.service.group.share.core.ShareEvent;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;
@@ -81,6 +82,34 @@ class ShareNeighboursTest {
         long beside = shard.queue("billing").work(4, 500, 8);
 
         assertThat(beside).isPositive().isGreaterThanOrEqualTo(alone * 8 / 10);
+    }
+
+    @Test
+    void queueKeepsItsRateBesideQueuesWhoseWorkersHaveReturnedTheirRecords() {
+        long alone = new Shard(DEV_LIMIT_BYTES, 6).queue("billing").work(20, 500, 8);
+        var shard = new Shard(DEV_LIMIT_BYTES, 6);
+        for (int i = 0; i < 4; i++) {
+            shard.queue("stopped-" + i).fetchAndStop(20, 500);
+        }
+
+        long beside = shard.queue("billing").work(20, 500, 8);
+
+        assertThat(beside).isGreaterThanOrEqualTo(alone * 8 / 10);
+    }
+
+    @Test
+    void recordsThatAreAlwaysReturnedAreIsolatedAlthoughTheQueueDropsThem() {
+        var queue = new Shard(DEV_LIMIT_BYTES, 1).queue("mail");
+        var received = new ArrayList<Long>();
+
+        for (int start = 0; start < 6; start++) {
+            received.add(queue.fetchAndStop(1, 500));
+            if (start < 4) {
+                assertThat(queue.partitions().getFirst().counts().unfinished()).isZero();
+            }
+        }
+
+        assertThat(received).containsExactly(500L, 500L, 500L, 500L, 500L, 1L);
     }
 
     @Test
@@ -267,8 +296,43 @@ class ShareNeighboursTest {
             return count;
         }
 
+        /// Has new workers fetch once and stop in order, and returns the number of their records.
+        long fetchAndStop(int workers, int maxRecords) {
+            call(ShareGroupFixture.heartbeat(0));
+            var demand = ShareGroupFixture.demand(maxRecords, false);
+            var ids = new ArrayList<ShareSessionId>();
+            long count = 0;
+            for (int worker = 0; worker < workers; worker++) {
+                var id = new ShareSessionId(NODE, ++shard.sessionCount, true);
+                ids.add(id);
+                call(new ShareEvent.Await(id, demand, 0));
+                for (var each : poll(id, 1, List.of(), demand)) {
+                    count += each.lastOffset() - each.firstOffset() + 1;
+                }
+            }
+            ids.forEach(
+                    id ->
+                            poll(
+                                    id,
+                                    2,
+                                    List.of(),
+                                    ShareDemand.NONE,
+                                    Optional.of(SessionEnd.STOPPED)));
+            stop();
+            return count;
+        }
+
         private List<Acknowledgement> poll(
                 ShareSessionId id, long sequence, List<Acknowledgement> held, ShareDemand demand) {
+            return poll(id, sequence, held, demand, Optional.empty());
+        }
+
+        private List<Acknowledgement> poll(
+                ShareSessionId id,
+                long sequence,
+                List<Acknowledgement> held,
+                ShareDemand demand,
+                Optional<SessionEnd> end) {
             var poll =
                     new ShareEvent.Poll(
                             id,
@@ -279,7 +343,7 @@ class ShareNeighboursTest {
                             new TreeSet<>(),
                             demand,
                             Optional.empty(),
-                            Optional.empty());
+                            end);
             var decisions = new ArrayList<Acknowledgement>();
             for (var acquisition : ((ShareResult.Polled) call(poll)).acquired()) {
                 for (var range : acquisition.ranges()) {

@@ -21,6 +21,12 @@ final class LockHolder {
     /// Null for a gRPC session, and until a poll or a stored lock has named the member.
     MemberVerifications.@Nullable Proofs proofs;
 
+    /// Null unless [KafkaConsumers] knows the session.
+    KafkaConsumers.@Nullable Session consumerSession;
+
+    /// The number of records in the session's locks.
+    int lockedRecords;
+
     /// Whether the last record that the session acquired was one that is delivered alone.
     boolean tookIsolatedRecordLast;
 

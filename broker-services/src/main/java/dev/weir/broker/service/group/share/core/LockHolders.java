@@ -19,10 +19,12 @@ final class LockHolders {
     private record Session(LockHolder holder, ShareTimers.Timer expiry) {}
 
     private final ShareContext context;
+    private final KafkaConsumers consumers;
     private final Map<ShareSessionId, Session> sessions = new TreeMap<>();
 
-    LockHolders(ShareContext context) {
+    LockHolders(ShareContext context, KafkaConsumers consumers) {
         this.context = context;
+        this.consumers = consumers;
     }
 
     /// Returns whether the session is known, or the caller has memory for it.
@@ -54,8 +56,11 @@ final class LockHolders {
     }
 
     private void expire(LockHolder holder) {
-        if (holder.locks().isEmpty()) {
+        // During a long job, the other sessions of a Kafka consumer keep their place in its turns.
+        if (holder.lockedRecords == 0
+                && consumers.othersOf(holder).stream().allMatch(each -> each.lockedRecords == 0)) {
             sessions.remove(holder.id);
+            consumers.remove(holder);
             if (holder.proofs != null) {
                 holder.proofs.release();
             }

@@ -12,20 +12,23 @@ import java.util.List;
 final class PollAllowance {
 
     private final ShareDemand demand;
+    private final int maxRecords;
     private int takenRecords;
     private long takenBytes;
 
-    PollAllowance(ShareDemand demand) {
+    /// @param maxRecords replaces the demand's limit
+    PollAllowance(ShareDemand demand, int maxRecords) {
         this.demand = demand;
+        this.maxRecords = maxRecords;
     }
 
     boolean isUsedUp() {
-        return takenRecords >= demand.maxRecords();
+        return takenRecords >= maxRecords;
     }
 
     /// Selects a record as the only one of the poll.
     List<UnfinishedRecord> takeOnly(UnfinishedRecord record) {
-        takenRecords = demand.maxRecords();
+        takenRecords = maxRecords;
         return List.of(record);
     }
 

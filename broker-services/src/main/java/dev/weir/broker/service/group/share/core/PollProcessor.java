@@ -23,17 +23,20 @@ final class PollProcessor {
     private final SubscribedTopics topics;
     private final LockHolders holders;
     private final ShareWaiters waiters;
+    private final KafkaConsumers consumers;
     private long acquisitionCount;
 
     PollProcessor(
             ShareContext context,
             SubscribedTopics topics,
             LockHolders holders,
-            ShareWaiters waiters) {
+            ShareWaiters waiters,
+            KafkaConsumers consumers) {
         this.context = context;
         this.topics = topics;
         this.holders = holders;
         this.waiters = waiters;
+        this.consumers = consumers;
     }
 
     void onPoll(long callId, ShareEvent.Poll poll) {
@@ -83,7 +86,13 @@ final class PollProcessor {
         }
         poll.end().ifPresent(holder::end);
         waiters.end(holder.id, false);
-        return result(poll, refused, mayAcquire ? acquire(holder, poll) : List.of());
+        consumers.onRequest(holder, poll.demand());
+        var result = result(poll, refused, mayAcquire ? acquire(holder, poll) : List.of());
+        consumers.othersOf(holder).forEach(waiters::wakeIfReady);
+        if (poll.isLast()) {
+            consumers.remove(holder);
+        }
+        return result;
     }
 
     private ShareResult.Polled result(
@@ -167,7 +176,7 @@ final class PollProcessor {
         boolean isIsolated =
                 !isolated.isEmpty() && (ordinary.isEmpty() || !holder.tookIsolatedRecordLast);
         var status = new Status.Acquired(holder.id, poll.memberId(), poll.sequence());
-        var allowance = new PollAllowance(poll.demand());
+        var allowance = new PollAllowance(poll.demand(), consumers.takeTurn(holder, poll.demand()));
         var acquired = new ArrayList<ShareResult.Acquisition>();
         for (var partition : isIsolated ? isolated : ordinary) {
             if (allowance.isUsedUp()) {

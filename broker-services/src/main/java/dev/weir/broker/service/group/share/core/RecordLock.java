@@ -67,11 +67,11 @@ final class RecordLock {
     }
 
     void add(UnfinishedRecord record) {
-        records.add(record);
+        holder.lockedRecords += records.add(record) ? 1 : 0;
     }
 
     void remove(UnfinishedRecord record) {
-        records.remove(record);
+        holder.lockedRecords -= records.remove(record) ? 1 : 0;
         if (records.isEmpty()) {
             timer.cancel();
             holder.remove(this);

@@ -42,9 +42,10 @@ public final class ShareGroup {
         context = new ShareContext(name, host);
         members = new ShareMembers(context);
         topics = new SubscribedTopics(context);
-        holders = new LockHolders(context);
-        waiters = new ShareWaiters(context, topics, holders);
-        polls = new PollProcessor(context, topics, holders, waiters);
+        var consumers = new KafkaConsumers(context, topics);
+        holders = new LockHolders(context, consumers);
+        waiters = new ShareWaiters(context, topics, holders, consumers);
+        polls = new PollProcessor(context, topics, holders, waiters, consumers);
         onConfigsChanged();
     }
 

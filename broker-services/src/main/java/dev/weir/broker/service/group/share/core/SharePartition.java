@@ -20,8 +20,8 @@ import java.util.function.Supplier;
 /// requests *scans* from the leader, and *admits* the reported records to [PartitionDeliveries]
 /// until a limit is reached. It also requests the copies to the dead-letter topic.
 ///
-/// The records at the end that no worker has received are a cache. The partition drops them, and
-/// moves its position back, when its workers stop or other groups need the memory.
+/// The records at the end that no worker holds or has attempted are a cache. The partition drops
+/// them, and moves its position back, when its workers stop or other groups need the memory.
 ///
 /// After an unclean election, an offset can belong to another record. Nothing is therefore acquired
 /// or copied until a scan has validated the position with the current leader; see
@@ -75,6 +75,9 @@ final class SharePartition {
 
     /// The heap to which the next [#persist] reduces the records that were read ahead.
     private long maxReadAheadBytes = Long.MAX_VALUE;
+
+    /// Whether the partition has dropped all that it had read ahead, and has not found it again.
+    private boolean hasDroppedBacklog;
 
     /// While order per key is starting, the records below this offset have their key hashes.
     private long hashedEndOffset;
@@ -197,6 +200,11 @@ final class SharePartition {
                 && (!records.ordinary.isEmpty() || deliveries.hasIsolatedRecordFor(holder));
     }
 
+    /// Returns whether the next scan will find records again that the partition has dropped.
+    boolean hasDroppedBacklog() {
+        return hasDroppedBacklog;
+    }
+
     int validatedEpoch() {
         return validation.validatedEpoch();
     }
@@ -238,6 +246,7 @@ final class SharePartition {
     }
 
     private void onSummary(ScanOutcome.Summary summary) {
+        hasDroppedBacklog &= summary.nextOffset() <= nextOffset;
         int storable = storableRecords(summary);
         if (storable == 0 && !summary.runs().isEmpty()) {
             scans.fail("the disk of the group's coordinator is nearly full; free space on it");
@@ -279,7 +288,7 @@ final class SharePartition {
                 if (capacity == 0 || records.pendingCount() >= maxPending) {
                     return run.firstOffset() + i;
                 }
-                records.add(UnfinishedRecord.of(run, i));
+                records.admit(UnfinishedRecord.of(run, i));
                 capacity--;
             }
         }
@@ -378,7 +387,11 @@ final class SharePartition {
         if (readAhead.size() > kept) {
             var dropped = readAhead.subList((int) kept, readAhead.size());
             nextOffset = dropped.getFirst().offset;
+            if (dropped.stream().anyMatch(record -> record.returns > 0)) {
+                deliveries.unverified.onCountsDropped();
+            }
             records.drop(dropped);
+            hasDroppedBacklog = kept == 0;
             scans.abandon();
             context.host.keepOrder();
             // Until the next offset is lower, records that the pages lack count as finished.

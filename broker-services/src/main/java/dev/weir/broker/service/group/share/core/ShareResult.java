@@ -48,7 +48,8 @@ public sealed interface ShareResult {
 
     /// The end of a wait.
     ///
-    /// @param hasRecords false if it timed out, or a later request of the session replaced it
+    /// @param hasRecords false if it timed out, a later request of the session replaced it, or the
+    ///   client should ask another leader
     record Awaited(boolean hasRecords) implements ShareResult {}
 
     /// The state of the group.

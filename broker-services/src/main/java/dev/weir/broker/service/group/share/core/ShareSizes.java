@@ -93,6 +93,10 @@ public final class ShareSizes {
         return 300 + 64L * (demand.topics().size() + demand.partitions().size());
     }
 
+    static long ofConsumerSession(ShareDemand demand) {
+        return 128 + 64L * demand.partitions().size();
+    }
+
     static long ofReason(Status status) {
         return status instanceof Status.Archiving(var reason)
                         && reason.length() > SHORT_REASON_LENGTH

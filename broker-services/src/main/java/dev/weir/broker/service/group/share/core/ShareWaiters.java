@@ -31,12 +31,18 @@ final class ShareWaiters {
     private final ShareContext context;
     private final SubscribedTopics topics;
     private final LockHolders holders;
+    private final KafkaConsumers consumers;
     private final Map<ShareSessionId, Waiter> waiters = new LinkedHashMap<>();
 
-    ShareWaiters(ShareContext context, SubscribedTopics topics, LockHolders holders) {
+    ShareWaiters(
+            ShareContext context,
+            SubscribedTopics topics,
+            LockHolders holders,
+            KafkaConsumers consumers) {
         this.context = context;
         this.topics = topics;
         this.holders = holders;
+        this.consumers = consumers;
     }
 
     void onAwait(long callId, ShareEvent.Await request) {
@@ -48,21 +54,42 @@ final class ShareWaiters {
             return;
         }
         var holder = holders.use(session);
+        consumers.onRequest(holder, request.demand());
         var partitions = topics.want(request.demand(), session.isKafka());
-        boolean hasRecords = partitions.stream().anyMatch(each -> each.hasRecordFor(holder));
-        if (hasRecords || request.maxWaitMs() == 0) {
-            context.host.respond(callId, new ShareResult.Awaited(hasRecords));
+        // Only a poll tells a new coordinator to which consumer a session belongs.
+        boolean needsPoll =
+                mayAcquireFrom(partitions, holder, request.demand())
+                        || (holder.memberId.isEmpty()
+                                && KafkaConsumers.asksLeadersInTurn(holder, request.demand()));
+        if (needsPoll || request.maxWaitMs() == 0 || consumers.tryRefer(holder, request.demand())) {
+            context.host.respond(callId, new ShareResult.Awaited(needsPoll));
         } else if (context.host.admitsState(bytes)) {
             var timeout = context.timers.create(() -> end(session, false));
             timeout.set(context.nowMs() + request.maxWaitMs());
             waiters.put(session, new Waiter(callId, holder, request.demand(), timeout));
             context.host.chargeState(bytes);
-            // These have isolated records, which the session may take when its own lock expires.
+            // The session may take their records when a lock or another session's turn ends.
             partitions.stream()
                     .filter(each -> each.acquirableCount() > 0)
                     .forEach(SharePartition::markDirty);
         } else {
             context.host.reject(callId, ShareGroupError.COORDINATOR_FULL);
+        }
+    }
+
+    private boolean mayAcquireFrom(
+            List<SharePartition> partitions, LockHolder holder, ShareDemand demand) {
+        return consumers.allowance(holder, demand) > 0
+                && partitions.stream().anyMatch(each -> each.hasRecordFor(holder));
+    }
+
+    /// Wakes a session if it waits and may acquire records now.
+    void wakeIfReady(LockHolder holder) {
+        var waiter = waiters.get(holder.id);
+        if (waiter != null
+                && consumers.allowance(holder, waiter.demand) > 0
+                && consumers.hasRecords(holder)) {
+            end(holder.id, true);
         }
     }
 
@@ -101,14 +128,32 @@ final class ShareWaiters {
             if (uncovered <= 0) {
                 break;
             }
-            if (waiter.wants(partition.id) && partition.hasRecordFor(waiter.holder)) {
+            int allowance = consumers.allowance(waiter.holder, waiter.demand);
+            if (allowance > 0
+                    && waiter.wants(partition.id)
+                    && partition.hasRecordFor(waiter.holder)) {
                 woken.add(waiter.holder.id);
                 uncovered -=
-                        partition.deliveries.hasIsolatedRecordFor(waiter.holder)
-                                ? 1
-                                : waiter.demand.maxRecords();
+                        partition.deliveries.hasIsolatedRecordFor(waiter.holder) ? 1 : allowance;
             }
         }
         woken.forEach(session -> end(session, true));
+        referTo(partition, uncovered);
+    }
+
+    /// Ends the waits that keep consumers from fetching this many records of a partition.
+    private void referTo(SharePartition partition, int records) {
+        var referred = new ArrayList<ShareSessionId>();
+        int uncovered = records;
+        for (var waiter : waiters.values()) {
+            if (uncovered <= 0) {
+                break;
+            }
+            if (consumers.tryReferTo(partition.id, waiter.holder, waiter.demand)) {
+                referred.add(waiter.holder.id);
+                uncovered -= waiter.demand.maxRecords();
+            }
+        }
+        referred.forEach(session -> end(session, false));
     }
 }

@@ -56,6 +56,12 @@ final class UnfinishedRecords {
     /// No record at or above this offset has been finished.
     private long finishedEndOffset;
 
+    /// The dropped records below this offset were returned up to [#droppedReturns] times. They get
+    /// that count back, so that a record that makes its consumer close is isolated eventually.
+    private long returnedEndOffset;
+
+    private byte droppedReturns;
+
     /// @param onChanged receives the offset of each record whose stored state changes
     UnfinishedRecords(ShareContext context, boolean isOrdered, LongConsumer onChanged) {
         this.context = context;
@@ -128,14 +134,14 @@ final class UnfinishedRecords {
         finishedEndOffset = Math.min(finishedEndOffset, offset);
     }
 
-    /// Returns the records that were only read ahead, in ascending order. They have no state that a
-    /// scan from the first one would not restore, and that scan would repeat no finished record.
+    /// Returns the records that were only read ahead, by the group or by workers that have returned
+    /// them, in ascending order. A scan from the first one would repeat no finished record.
     List<UnfinishedRecord> readAhead() {
         var found = new ArrayList<UnfinishedRecord>();
         for (var record : byOffset.tailMap(finishedEndOffset, true).descendingMap().values()) {
             if (!(record.status instanceof Status.Waiting)
                     || record.deliveryCount > 0
-                    || record.returns > 0
+                    || context.config.isIsolatedAfter(0, record.returns)
                     || record.refusals != 0) {
                 break;
             }
@@ -146,6 +152,15 @@ final class UnfinishedRecords {
 
     /// Removes a suffix of [#readAhead] without finishing it.
     void drop(List<UnfinishedRecord> suffix) {
+        if (suffix.getFirst().offset >= returnedEndOffset) {
+            droppedReturns = 0;
+        }
+        for (var record : suffix) {
+            if (record.returns > 0) {
+                droppedReturns = (byte) Math.max(droppedReturns, record.returns);
+                returnedEndOffset = Math.max(returnedEndOffset, record.offset + 1);
+            }
+        }
         long unchangedOffset = finishedEndOffset;
         suffix.reversed().forEach(this::finish);
         finishedEndOffset = unchangedOffset;
@@ -194,6 +209,12 @@ final class UnfinishedRecords {
                 makeWaiting(record);
             }
         }
+    }
+
+    /// Like [#add], for a record that a scan has found.
+    void admit(UnfinishedRecord record) {
+        record.returns = record.offset < returnedEndOffset ? droppedReturns : 0;
+        add(record);
     }
 
     /// Adds a waiting record, whose offset must be above all others.

@@ -106,6 +106,11 @@ final class UnverifiedMembers {
         }
     }
 
+    /// Notes that records have lost their stored count of returned deliveries.
+    void onCountsDropped() {
+        abandoned = abandoned.afterReset();
+    }
+
     /// Notes the end offset of the current leader's log. Consumers can hold records beyond it only
     /// if the partition has lost them.
     void onLogEnd(long logEndOffset) {
