@@ -4,14 +4,17 @@ package dev.weir.cli.schema;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.api.v1.SchemaDefinition;
+import dev.weir.api.v1.SchemaReference;
 import dev.weir.api.v1.SchemaType;
 import dev.weir.cli.argument.SubjectArgument;
 import dev.weir.cli.command.CommandFailedException;
 
 import org.jspecify.annotations.Nullable;
 
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.TypeConversionException;
 
 import java.io.FileDescriptor;
 import java.io.FileInputStream;
@@ -21,8 +24,8 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.ArrayList;
+import java.util.List;
 
 /// The arguments that name a subject, and a file with a schema for it.
 final class SchemaFileOptions {
@@ -34,6 +37,25 @@ final class SchemaFileOptions {
         AVRO,
         PROTOBUF,
         JSON
+    }
+
+    /// Parses a value of `--reference`. Unlike a map option, this passes a repeated name on to the
+    /// registry, which reports the conflict.
+    static final class ReferenceConverter implements ITypeConverter<SchemaReference> {
+        @Override
+        public SchemaReference convert(String text) {
+            int separator = text.indexOf('=');
+            if (separator < 0) {
+                throw new TypeConversionException(
+                        "'%s' names no subject: use NAME=SUBJECT[:VERSION]".formatted(text));
+            }
+            var target = SubjectArgument.parse(text.substring(separator + 1));
+            return SchemaReference.newBuilder()
+                    .setName(text.substring(0, separator))
+                    .setSubject(target.subject())
+                    .setVersion(target.version() == 0 ? VersionOption.LATEST : target.version())
+                    .build();
+        }
     }
 
     @Parameters(
@@ -58,11 +80,12 @@ final class SchemaFileOptions {
 
     @Option(
             names = "--reference",
+            converter = ReferenceConverter.class,
             paramLabel = "NAME=SUBJECT[:VERSION]",
             description =
                     "A registered schema that the file uses. NAME is the Avro type name, Protobuf"
                             + " import path or JSON Schema $ref. May be repeated.")
-    private Map<String, String> references = new LinkedHashMap<>();
+    private List<SchemaReference> references = new ArrayList<>();
 
     String subject() {
         return subject;
@@ -75,14 +98,7 @@ final class SchemaFileOptions {
                                 SchemaType.valueOf(
                                         "SCHEMA_TYPE_" + (type == null ? typeOfFile() : type)))
                         .setText(text());
-        for (var each : references.entrySet()) {
-            var target = SubjectArgument.parse(each.getValue());
-            definition
-                    .addReferencesBuilder()
-                    .setName(each.getKey())
-                    .setSubject(target.subject())
-                    .setVersion(target.version() == 0 ? VersionOption.LATEST : target.version());
-        }
+        definition.addAllReferences(references);
         return definition.build();
     }
 
