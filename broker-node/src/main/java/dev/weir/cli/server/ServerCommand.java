@@ -5,6 +5,7 @@ import dev.weir.broker.BrokerNode;
 import dev.weir.broker.NodeDirectories;
 import dev.weir.broker.NodeSupervisor;
 import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.foundation.config.ConfigException;
 import dev.weir.broker.foundation.config.IgnoredSettings;
 import dev.weir.broker.foundation.logging.Logging;
 import dev.weir.broker.foundation.problem.core.HealthCode;
@@ -12,6 +13,8 @@ import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.cli.command.CliErrorHandler;
 import dev.weir.cli.output.JsonBuilder;
+import dev.weir.outbound.OutboundConfigException;
+import dev.weir.outbound.OutboundHttp;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -108,6 +111,7 @@ public final class ServerCommand implements Callable<Integer> {
     private int serve(PrintWriter out) throws InterruptedException {
         var config = configOptions.load();
         Logging.start(config);
+        checkCaBundle();
         prepareManagement();
         var preloading = RuntimePreloader.start(config);
         var logger = LoggerFactory.getLogger(ServerCommand.class);
@@ -155,6 +159,15 @@ public final class ServerCommand implements Callable<Integer> {
         // Block until the shutdown hook ends the process.
         new CountDownLatch(1).await();
         return 0;
+    }
+
+    /// Otherwise, an unusable file would be noticed only at the first upload or login.
+    private static void checkCaBundle() {
+        try {
+            OutboundHttp.configure(System.getenv());
+        } catch (OutboundConfigException e) {
+            throw new ConfigException(String.valueOf(e.getMessage()));
+        }
     }
 
     private static BrokerNode launch(BrokerConfig config) {

@@ -24,6 +24,7 @@ public final class ConfigEnvironment {
     private static final Set<String> PROCESS_VARIABLES =
             Set.of(
                     "WEIR_BOOTSTRAP",
+                    "WEIR_CA_BUNDLE",
                     "WEIR_CACHE_DIR",
                     "WEIR_DEBUG",
                     "WEIR_HEAP",

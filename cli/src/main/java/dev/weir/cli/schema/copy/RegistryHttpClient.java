@@ -9,6 +9,8 @@ import com.google.gson.JsonParser;
 import dev.weir.cli.command.CliErrorHandler;
 import dev.weir.cli.command.CommandFailedException;
 import dev.weir.common.text.TextEscaper;
+import dev.weir.outbound.OutboundConfigException;
+import dev.weir.outbound.OutboundHttp;
 
 import org.jspecify.annotations.Nullable;
 
@@ -60,7 +62,7 @@ final class RegistryHttpClient {
     }
 
     /// @param authorization the value of that header, or empty
-    /// @param tls null for the JDK's default certificate authorities
+    /// @param tls null for the certificate authorities of [OutboundHttp]
     RegistryHttpClient(String url, String authorization, @Nullable SSLSocketFactory tls) {
         this.url = url.replaceFirst("/$", "");
         this.authorization = authorization;
@@ -82,10 +84,13 @@ final class RegistryHttpClient {
                 if (!isTemporary || attempt == MAX_ATTEMPTS) {
                     return response;
                 }
+            } catch (OutboundConfigException e) {
+                throw new CommandFailedException(
+                        "cannot read %s: %s".formatted(url + path, e.getMessage()), e);
             } catch (IOException e) {
                 if (attempt == MAX_ATTEMPTS) {
                     throw new CommandFailedException(
-                            "cannot read %s: %s: check the URL and, for TLS, --registry-tls-dir"
+                            "cannot read %s: %s: check the URL, HTTPS_PROXY and NO_PROXY, and for TLS, WEIR_CA_BUNDLE or --registry-tls-dir"
                                     .formatted(url + path, CliErrorHandler.describe(e)),
                             e);
                 }
@@ -95,7 +100,7 @@ final class RegistryHttpClient {
     }
 
     private Response send(String target) throws IOException {
-        var connection = (HttpURLConnection) URI.create(target).toURL().openConnection();
+        var connection = OutboundHttp.shared().open(URI.create(target).toURL());
         if (tls != null && connection instanceof HttpsURLConnection secure) {
             secure.setSSLSocketFactory(tls);
         }

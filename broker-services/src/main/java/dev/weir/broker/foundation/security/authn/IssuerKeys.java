@@ -5,7 +5,10 @@ import com.nimbusds.jose.jwk.ECKey;
 import com.nimbusds.jose.jwk.JWKSet;
 import com.nimbusds.jose.jwk.RSAKey;
 import com.nimbusds.jose.util.DefaultResourceRetriever;
+import com.nimbusds.jose.util.Resource;
 
+import dev.weir.outbound.OutboundConfigException;
+import dev.weir.outbound.OutboundHttp;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
 
@@ -14,6 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.net.URL;
 import java.text.ParseException;
 import java.util.concurrent.CompletableFuture;
 
@@ -92,7 +97,7 @@ final class IssuerKeys {
 
     private @Nullable JWKSet fetch() {
         try {
-            var retriever = new DefaultResourceRetriever(TIMEOUT_MS, TIMEOUT_MS, MAX_BYTES);
+            var retriever = new KeySetRetriever();
             var text = retriever.retrieveResource(settings.keysUrl().toURL()).getContent();
             var usable =
                     JWKSet.parse(text).toPublicJWKSet().getKeys().stream()
@@ -127,5 +132,30 @@ final class IssuerKeys {
             fetchedMs = Clock.SYSTEM.monotonicMs();
         }
         return !isFailing;
+    }
+
+    /// Connects like all other outbound requests, and adds the remedy to a failure to connect.
+    private static final class KeySetRetriever extends DefaultResourceRetriever {
+        private final OutboundHttp http = OutboundHttp.shared();
+
+        KeySetRetriever() {
+            super(TIMEOUT_MS, TIMEOUT_MS, MAX_BYTES);
+        }
+
+        @Override
+        protected HttpURLConnection openHTTPConnection(URL url) throws IOException {
+            return http.open(url);
+        }
+
+        @Override
+        public Resource retrieveResource(URL url) throws IOException {
+            try {
+                return super.retrieveResource(url);
+            } catch (IOException e) {
+                throw url.getProtocol().equals("file") || e instanceof OutboundConfigException
+                        ? e
+                        : new IOException(e + ". " + http.advice(url, e), e);
+            }
+        }
     }
 }

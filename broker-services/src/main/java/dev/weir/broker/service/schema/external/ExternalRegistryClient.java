@@ -10,6 +10,8 @@ import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.service.schema.model.SchemaError;
+import dev.weir.outbound.OutboundConfigException;
+import dev.weir.outbound.OutboundHttp;
 
 import java.io.IOException;
 import java.net.HttpURLConnection;
@@ -17,6 +19,8 @@ import java.net.URI;
 import java.util.Base64;
 import java.util.Optional;
 import java.util.Set;
+
+import javax.net.ssl.SSLHandshakeException;
 
 /// Makes the HTTP requests of one lookup in an external schema registry, and limits the total size
 /// of their responses.
@@ -90,14 +94,26 @@ final class ExternalRegistryClient {
                 throw e;
             }
         } catch (IOException e) {
-            throw unavailable("cannot be reached (" + e.getClass().getSimpleName() + ")");
+            throw unavailable(
+                    "cannot be reached (" + e.getClass().getSimpleName() + suspect(e) + ")");
         }
+    }
+
+    /// Clients see the error, so it names the node's variables without their values.
+    private static String suspect(IOException failure) {
+        return switch (failure) {
+            case OutboundConfigException _ ->
+                    ": the node's HTTPS_PROXY, HTTP_PROXY or WEIR_CA_BUNDLE is invalid";
+            case SSLHandshakeException _ ->
+                    ": a private certificate authority must be in the node's WEIR_CA_BUNDLE";
+            default -> "";
+        };
     }
 
     private HttpURLConnection open(String path) throws IOException {
         var authority = url.getHost() + (url.getPort() < 0 ? "" : ":" + url.getPort());
         var base = url.getScheme() + "://" + authority + url.getRawPath().replaceFirst("/+$", "");
-        var connection = (HttpURLConnection) URI.create(base + "/" + path).toURL().openConnection();
+        var connection = OutboundHttp.shared().open(URI.create(base + "/" + path).toURL());
         // A redirect would send the password to another server.
         connection.setInstanceFollowRedirects(false);
         connection.setRequestProperty("Accept", "application/json, */*;q=0.1");
