@@ -71,7 +71,7 @@ class PackageDependenciesTest {
                             + " security GRPC",
                     "produce: schema error limits metadata metrics net routing security GRPC",
                     "fetch: schema error limits metrics net routing security GRPC",
-                    "admin: config error fetch limits metadata metrics net problem routing"
+                    "admin: config error fetch limits metadata metrics net problem remote routing"
                             + " security GRPC",
                     "group: coordinator error limits metadata net routing security GRPC",
                     "transaction: coordinator error limits metadata metrics net problem routing"

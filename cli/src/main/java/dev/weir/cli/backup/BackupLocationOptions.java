@@ -3,6 +3,7 @@ package dev.weir.cli.backup;
 
 import dev.weir.cli.backup.core.TieredSource;
 import dev.weir.remote.store.ObjectStore;
+import dev.weir.remote.store.S3Options;
 import dev.weir.remote.store.StoreLocation;
 import dev.weir.time.Clock;
 
@@ -29,19 +30,49 @@ final class BackupLocationOptions {
             names = "--s3-endpoint",
             paramLabel = "URL",
             description =
-                    "The address of an S3-compatible store. Default: AWS_ENDPOINT_URL, or Amazon"
-                            + " S3.")
+                    "The address of an S3-compatible store. Default: that of the AWS configuration,"
+                            + " or Amazon S3.")
     private String endpoint = "";
 
     @Option(
             names = "--s3-region",
             paramLabel = "NAME",
-            description = "The region of the bucket. Default: that of the AWS configuration.")
+            description =
+                    "The region of the bucket. Default: that of the AWS configuration or of the EC2"
+                            + " instance.")
     private String region = "";
+
+    @Option(
+            names = "--s3-addressing-style",
+            paramLabel = "STYLE",
+            description =
+                    "Put the bucket in the path of each request (path) or in its host name"
+                        + " (virtual). Default: virtual for Amazon S3, and path for other stores.")
+    private String addressingStyle = "";
+
+    @Option(
+            names = "--s3-sse",
+            paramLabel = "ALGORITHM",
+            description =
+                    "Request this server-side encryption for new objects: AES256, aws:kms or"
+                            + " aws:kms:dsse. Default: that of the bucket.")
+    private String sse = "";
+
+    @Option(
+            names = "--s3-sse-kms-key-id",
+            paramLabel = "KEY",
+            description = "Encrypt new objects with this KMS key. It implies --s3-sse aws:kms.")
+    private String kmsKeyId = "";
 
     private S3Service inherited = S3Service.DEFAULT;
 
     BackupDirectory openForWriting(ClusterRetrier retrier) {
+        if (named() instanceof StoreLocation.Directory
+                && !service().options().encryption().isEmpty()) {
+            throw new BackupException(
+                    "a directory has no server-side encryption: remove --s3-sse and"
+                            + " --s3-sse-kms-key-id, or back up to a bucket");
+        }
         return bucket().map(
                         each ->
                                 open(
@@ -102,7 +133,8 @@ final class BackupLocationOptions {
         return isUrl() ? parse(location) : new StoreLocation.Directory(Path.of(location));
     }
 
-    /// Uses a cluster's endpoint and region by default, if the location is in its tiered storage.
+    /// Uses a cluster's endpoint, region and addressing style by default, if the location is in its
+    /// tiered storage.
     void inheritFrom(TieredSource cluster) {
         if ((named().url() + "/").startsWith(parse(cluster.url()).url() + "/")) {
             inherited = S3Service.of(cluster);
@@ -110,10 +142,11 @@ final class BackupLocationOptions {
     }
 
     S3Service service() {
-        return new S3Service(endpoint, region).orElse(inherited);
+        return new S3Service(endpoint, region, new S3Options(addressingStyle, sse, kmsKeyId))
+                .orElse(inherited);
     }
 
-    /// Returns a location with the endpoint and region of these options.
+    /// Returns a location with these options.
     StoreLocation parse(String url) {
         return service().locationOf(url);
     }

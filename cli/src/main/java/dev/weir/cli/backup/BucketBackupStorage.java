@@ -119,7 +119,7 @@ final class BucketBackupStorage implements BackupStorage {
 
     private static boolean holdsBackup(ObjectStore store) {
         if (Stream.of(BucketBackupLock.DIRECTORY, versionsOf(MANIFEST))
-                .anyMatch(each -> !store.list(each, Optional.empty()).objects().isEmpty())) {
+                .anyMatch(each -> store.anyMatch(each, _ -> true))) {
             return true;
         }
         try {

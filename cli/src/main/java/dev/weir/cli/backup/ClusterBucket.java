@@ -31,11 +31,17 @@ record ClusterBucket(Admin admin, ClusterRetrier retrier) {
                         .getConfigsList()
                         .stream()
                         .collect(Collectors.toMap(ConfigEntry::getName, ConfigEntry::getValue));
+        var access =
+                new TieredSource.Access(
+                        values.getOrDefault(TieringConfigKeys.ADDRESSING_STYLE.name(), ""),
+                        values.getOrDefault(TieringConfigKeys.SSE.name(), ""),
+                        values.getOrDefault(TieringConfigKeys.SSE_KMS_KEY_ID.name(), ""));
         return Optional.of(
                         new TieredSource(
                                 values.getOrDefault(TieringConfigKeys.URL.name(), ""),
                                 values.getOrDefault(TieringConfigKeys.ENDPOINT.name(), ""),
                                 values.getOrDefault(TieringConfigKeys.REGION.name(), ""),
+                                access.equals(new TieredSource.Access("", "", "")) ? null : access,
                                 null))
                 .filter(each -> !each.url().isEmpty());
     }
@@ -61,6 +67,10 @@ record ClusterBucket(Admin admin, ClusterRetrier retrier) {
                     .ifPresent(
                             each -> values.put(TieringConfigKeys.ENDPOINT.name(), each.toString()));
             s3.region().ifPresent(each -> values.put(TieringConfigKeys.REGION.name(), each));
+            values.put(TieringConfigKeys.ADDRESSING_STYLE.name(), s3.options().addressingStyle());
+            values.put(TieringConfigKeys.SSE.name(), s3.options().sse());
+            values.put(TieringConfigKeys.SSE_KMS_KEY_ID.name(), s3.options().kmsKeyId());
+            values.values().removeIf(String::isEmpty);
         }
         retrier.withRemedy("correct this, or set another location with 'weir cluster config'")
                 .run(

@@ -206,12 +206,9 @@ final class TieredTopicFinder implements AutoCloseable {
 
     private static StoreLocation parentOf(StoreLocation location) {
         return switch (location) {
-            case StoreLocation.S3(var name, var prefix, var endpoint, var region) ->
-                    new StoreLocation.S3(
-                            name,
-                            prefix.substring(0, Math.max(0, prefix.lastIndexOf('/'))),
-                            endpoint,
-                            region);
+            case StoreLocation.S3 s3 ->
+                    s3.withPrefix(
+                            s3.prefix().substring(0, Math.max(0, s3.prefix().lastIndexOf('/'))));
             case StoreLocation.Directory(var root) ->
                     new StoreLocation.Directory(root.resolve(".."));
         };

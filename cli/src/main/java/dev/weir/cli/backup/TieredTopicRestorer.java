@@ -319,7 +319,11 @@ final class TieredTopicRestorer implements AutoCloseable {
     void prepare() {
         if (setsLocation()) {
             cluster.set(finder.bucket().location());
-            location = finder.bucket().location();
+            // The cluster may already have had a setting for the encryption.
+            location =
+                    cluster.settings()
+                            .map(options.service()::locationOf)
+                            .orElse(finder.bucket().location());
         }
     }
 

@@ -50,6 +50,11 @@ class BackupArchitectureTest {
     }
 
     @Test
+    void noClassListsOnlyOnePage() {
+        assertThat(usersOf("ObjectStore\\.list")).isEmpty();
+    }
+
+    @Test
     void onlyPrunerReplacesManifestOrDeletesSettings() {
         assertThat(usersOf("BackupDirectory\\.(commit|deleteSettings)"))
                 .containsExactly("BackupPruner");

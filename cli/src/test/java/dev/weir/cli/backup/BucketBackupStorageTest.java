@@ -182,6 +182,16 @@ class BucketBackupStorageTest {
     }
 
     @Test
+    void continuesBackupWhoseListingsStartWithEmptyPage() {
+        run();
+        store.startListingsWithEmptyPage();
+
+        run();
+
+        assertThat(offsets()).containsExactly(0L, 1L);
+    }
+
+    @Test
     void missingStoreIsNotRetried(@TempDir Path root) {
         var missing = new StoreLocation.Directory(root.resolve("misspelled")).open();
         var retrier =

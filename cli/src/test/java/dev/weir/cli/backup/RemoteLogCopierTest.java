@@ -14,6 +14,7 @@ import dev.weir.remote.format.ObjectId;
 import dev.weir.remote.format.ObjectKind;
 import dev.weir.remote.format.PartitionKeys;
 import dev.weir.remote.store.InMemoryObjectStore;
+import dev.weir.remote.store.S3Options;
 import dev.weir.remote.store.StoreLocation;
 
 import org.junit.jupiter.api.Test;
@@ -40,7 +41,10 @@ class RemoteLogCopierTest {
     private final InMemoryObjectStore store = new InMemoryObjectStore();
     private final SourceBucket source =
             new SourceBucket(
-                    StoreLocation.parse("s3://old/p", "", ""), store, new UUID(1, 1), RETRIER);
+                    StoreLocation.parse("s3://old/p", "", "", S3Options.DEFAULT),
+                    store,
+                    new UUID(1, 1),
+                    RETRIER);
     private final PartitionKeys from = source.keys("0123456789abcdef0123456789abcdef", 0);
     private final PartitionKeys to =
             new PartitionKeys(new UUID(2, 2), new TopicIdPartition(new UUID(3, 3), 0));

@@ -93,6 +93,9 @@ class RemoteLocationTest {
                                 URL,
                                 "remote.storage.endpoint",
                                 "remote.storage.region",
+                                "remote.storage.addressing.style",
+                                "remote.storage.sse",
+                                "remote.storage.sse.kms.key.id",
                                 "remote.log.delete.delay.ms")) {
                     assertThatThrownBy(
                                     () ->

@@ -14,7 +14,16 @@ import java.util.Optional;
 /// @param url the value of `remote.storage.url`; never empty
 /// @param endpoint the address of an S3-compatible store, or empty for Amazon S3
 /// @param region the bucket's region, or empty for that of the node's environment
-public record RemoteStorageConfig(String url, Optional<String> endpoint, Optional<String> region) {
+/// @param addressingStyle the value of `remote.storage.addressing.style`
+/// @param sse the value of `remote.storage.sse`
+/// @param kmsKeyId the value of `remote.storage.sse.kms.key.id`
+public record RemoteStorageConfig(
+        String url,
+        Optional<String> endpoint,
+        Optional<String> region,
+        Optional<String> addressingStyle,
+        Optional<String> sse,
+        Optional<String> kmsKeyId) {
 
     /// Returns the location, or empty if the cluster has none.
     public static Optional<RemoteStorageConfig> of(ConfigsImage configs) {
@@ -24,7 +33,10 @@ public record RemoteStorageConfig(String url, Optional<String> endpoint, Optiona
                                 new RemoteStorageConfig(
                                         url,
                                         value(configs, TieringConfigKeys.ENDPOINT),
-                                        value(configs, TieringConfigKeys.REGION)));
+                                        value(configs, TieringConfigKeys.REGION),
+                                        value(configs, TieringConfigKeys.ADDRESSING_STYLE),
+                                        value(configs, TieringConfigKeys.SSE),
+                                        value(configs, TieringConfigKeys.SSE_KMS_KEY_ID)));
     }
 
     /// Returns `remote.log.upload.interval.ms`.

@@ -144,17 +144,8 @@ final class PartitionObjects {
     }
 
     private boolean listWhile(String prefix, Predicate<ObjectName> visitor) {
-        Optional<String> continuation = Optional.empty();
-        do {
-            var listing = store.list(prefix, continuation);
-            for (var object : listing.objects()) {
-                if (!keys.parse(object.key()).map(visitor::test).orElse(true)) {
-                    return false;
-                }
-            }
-            continuation = listing.continuation();
-        } while (continuation.isPresent());
-        return true;
+        return store.listWhile(
+                prefix, object -> keys.parse(object.key()).map(visitor::test).orElse(true));
     }
 
     void put(DataObject object) {

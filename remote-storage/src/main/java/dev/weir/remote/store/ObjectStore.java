@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /// The objects below one [StoreLocation].
 ///
@@ -55,21 +56,39 @@ public interface ObjectStore extends AutoCloseable {
         return bytes;
     }
 
-    /// Lists some of the objects below a prefix, at any depth. Do not rely on their order. Listed
-    /// objects may be deleted before the listing continues.
+    /// Lists one page of the objects below a prefix, at any depth. Do not rely on their order.
+    /// Listed objects may be deleted before the listing continues. A page can be empty although
+    /// more follow, so callers use [#listWhile] or a method that is based on it.
     ///
     /// @param prefix empty, or ending with `/`
     /// @param continuation empty at first, and then [ObjectListing#continuation]
     ObjectListing list(String prefix, Optional<String> continuation);
 
+    /// Passes the objects below a prefix to `visitor`, which may delete them, until it returns
+    /// false.
+    ///
+    /// @return whether the visitor accepted all objects
+    default boolean listWhile(String prefix, Predicate<StoredObject> visitor) {
+        return ListingPages.visitWhile(
+                continuation -> list(prefix, continuation),
+                ObjectListing::continuation,
+                page -> page.objects().stream().allMatch(visitor));
+    }
+
+    /// Returns whether an object below a prefix meets a condition.
+    default boolean anyMatch(String prefix, Predicate<StoredObject> condition) {
+        return !listWhile(prefix, condition.negate());
+    }
+
     /// Passes every object below a prefix to `action`, which may delete it.
     default void forEach(String prefix, Consumer<StoredObject> action) {
-        Optional<String> continuation = Optional.empty();
-        do {
-            var listing = list(prefix, continuation);
-            listing.objects().forEach(action);
-            continuation = listing.continuation();
-        } while (continuation.isPresent());
+        var _ =
+                listWhile(
+                        prefix,
+                        object -> {
+                            action.accept(object);
+                            return true;
+                        });
     }
 
     /// Returns, sorted, each `name` for which a key starts with `prefix + name + "/"`. Some stores

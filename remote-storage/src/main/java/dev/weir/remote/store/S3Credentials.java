@@ -6,52 +6,115 @@ import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
-import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.ContainerCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.EnvironmentVariableCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.InstanceProfileCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.ProfileCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.SystemPropertyCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.WebIdentityTokenFileCredentialsProvider;
+import software.amazon.awssdk.core.SdkSystemSetting;
+import software.amazon.awssdk.profiles.ProfileFileSystemSetting;
+import software.amazon.awssdk.utils.SdkAutoCloseable;
+import software.amazon.awssdk.utils.SystemSetting;
 
+import java.util.List;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
-/// Gets credentials from the SDK's default chain, and removes them from error texts. Thread-safe.
+/// Gets credentials from the providers of the SDK's default chain, and removes them from error
+/// texts. The chain itself reports all failures in one text, which hides the relevant one.
+/// Thread-safe.
 final class S3Credentials implements AwsCredentialsProvider, AutoCloseable {
 
     /// Matches secret keys, tokens and signatures, including those that are no longer current.
     private static final Pattern TOKEN = Pattern.compile("[A-Za-z0-9+/=%_-]{40,}");
 
-    /// The part of the chain's message that explains why a configured web identity failed.
-    private static final Pattern WEB_IDENTITY_FAILURE =
-            Pattern.compile(
-                    "WebIdentityToken\\w+\\(\\): (?!Either the environment)(.+?),"
-                            + " ProfileCredentialsProvider");
+    /// @param problem describes a failure of the provider
+    /// @param isConfigured tells from a failure whether the user meant to use this provider
+    private record Source(
+            AwsCredentialsProvider provider,
+            String problem,
+            Predicate<RuntimeException> isConfigured) {
 
-    // By default, the chain stays with the first provider that worked, which after one failure of
-    // STS is the machine's role.
-    private final DefaultCredentialsProvider chain =
-            DefaultCredentialsProvider.builder().reuseLastProviderEnabled(false).build();
-
-    private volatile @Nullable AwsCredentials latest;
-
-    /// No provider of the chain has credentials. The message is safe to show.
-    static final class MissingCredentialsException extends RuntimeException {
-        MissingCredentialsException(String message) {
-            super(message);
+        Source(AwsCredentialsProvider provider) {
+            this(provider, "", _ -> false);
         }
     }
 
+    private final List<Source> sources = defaultSources();
+    private volatile @Nullable AwsCredentials latest;
+
+    /// No provider has credentials. The message is safe to show.
+    static final class MissingCredentialsException extends RuntimeException {
+        // As a cause, an UnknownHostException would make the SDK replace this exception.
+        private final @Nullable RuntimeException failure;
+
+        MissingCredentialsException(String message, @Nullable RuntimeException failure) {
+            super(message);
+            this.failure = failure;
+        }
+
+        /// Returns the failure of the first provider that is configured, if there is one.
+        @Nullable RuntimeException failure() {
+            return failure;
+        }
+    }
+
+    private static List<Source> defaultSources() {
+        // Some providers build their clients when they are created.
+        S3HttpService.register();
+        var profile = ProfileFileSystemSetting.AWS_PROFILE.getStringValueOrThrow();
+        return List.of(
+                new Source(SystemPropertyCredentialsProvider.create()),
+                new Source(EnvironmentVariableCredentialsProvider.create()),
+                new Source(
+                        WebIdentityTokenFileCredentialsProvider.create(),
+                        "the web identity token was not exchanged for credentials",
+                        _ -> isAnySet(SdkSystemSetting.AWS_WEB_IDENTITY_TOKEN_FILE)),
+                new Source(
+                        ProfileCredentialsProvider.create(),
+                        "the AWS profile '" + profile + "' provided no credentials",
+                        failure ->
+                                !profile.equals("default")
+                                        || !String.valueOf(failure.getMessage())
+                                                .startsWith("Profile file contained no")),
+                new Source(
+                        ContainerCredentialsProvider.builder().build(),
+                        "the role of the container provided no credentials",
+                        _ ->
+                                isAnySet(
+                                        SdkSystemSetting.AWS_CONTAINER_CREDENTIALS_FULL_URI,
+                                        SdkSystemSetting.AWS_CONTAINER_CREDENTIALS_RELATIVE_URI)),
+                new Source(InstanceProfileCredentialsProvider.create()));
+    }
+
+    private static boolean isAnySet(SystemSetting... settings) {
+        return Stream.of(settings).anyMatch(each -> each.getStringValue().isPresent());
+    }
+
+    /// Always starts with the first provider. Otherwise, one failure of STS would select the
+    /// machine's role for good.
     @Override
     public AwsCredentials resolveCredentials() {
-        try {
-            var credentials = chain.resolveCredentials();
-            latest = credentials;
-            return credentials;
-        } catch (RuntimeException e) {
-            // The whole message can include the output of a credential process.
-            var webIdentity = WEB_IDENTITY_FAILURE.matcher(String.valueOf(e.getMessage()));
-            throw new MissingCredentialsException(
-                    webIdentity.find()
-                            ? "the web identity token was not exchanged for credentials: "
-                                    + redact(webIdentity.group(1))
-                            : "no AWS credentials were found. Set AWS_ACCESS_KEY_ID and"
-                                  + " AWS_SECRET_ACCESS_KEY, or provide a profile or an IAM role");
+        MissingCredentialsException first = null;
+        for (var source : sources) {
+            try {
+                var credentials = source.provider().resolveCredentials();
+                latest = credentials;
+                return credentials;
+            } catch (RuntimeException e) {
+                if (first == null && source.isConfigured().test(e)) {
+                    first = new MissingCredentialsException(source.problem(), e);
+                }
+            }
         }
+        throw first != null
+                ? first
+                : new MissingCredentialsException(
+                        "no AWS credentials were found. Set AWS_ACCESS_KEY_ID and"
+                                + " AWS_SECRET_ACCESS_KEY, or provide a profile or an IAM role",
+                        null);
     }
 
     /// Replaces the credentials in a text from a server or from the SDK.
@@ -72,6 +135,10 @@ final class S3Credentials implements AwsCredentialsProvider, AutoCloseable {
 
     @Override
     public void close() {
-        chain.close();
+        for (var source : sources) {
+            if (source.provider() instanceof SdkAutoCloseable closeable) {
+                closeable.close();
+            }
+        }
     }
 }

@@ -15,6 +15,7 @@ import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.PutObjectRequest;
+import software.amazon.awssdk.services.s3.model.PutObjectResponse;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
 import java.io.IOException;
@@ -52,8 +53,11 @@ final class S3ObjectStore implements ObjectStore {
 
     private final StoreLocation.S3 location;
     private final String root;
+    private final @Nullable String encryption;
+    private final @Nullable String kmsKeyId;
     private final Function<Long, Duration> timeoutForBytes;
     private final S3Credentials credentials;
+    private final S3Route route;
     private final S3Errors errors;
     private final S3Client client;
 
@@ -62,15 +66,18 @@ final class S3ObjectStore implements ObjectStore {
         this.location = location;
         this.timeoutForBytes = timeoutForBytes;
         root = location.prefix().isEmpty() ? "" : location.prefix() + "/";
+        var options = location.options();
+        encryption = options.encryption().isEmpty() ? null : options.encryption();
+        kmsKeyId = options.kmsKeyId().isEmpty() ? null : options.kmsKeyId();
         credentials = new S3Credentials();
-        errors = new S3Errors(credentials);
         try {
-            client = S3Clients.create(location, credentials);
+            route = S3Route.of(location);
+            client = S3Clients.create(location, route, credentials);
         } catch (RuntimeException e) {
             credentials.close();
-            throw errors.translate(
-                    StoreOperation.GET, "the AWS configuration for " + location.url(), e);
+            throw S3Errors.ofConfiguration(location, credentials, e);
         }
+        errors = new S3Errors(credentials, location, route);
     }
 
     static ObjectStore open(StoreLocation.S3 location) {
@@ -89,6 +96,21 @@ final class S3ObjectStore implements ObjectStore {
     }
 
     private boolean write(String key, List<ByteBuffer> content, boolean replaces) {
+        try {
+            var response = upload(key, content, replaces);
+            requireField(response.eTag(), "an ETag", StoreOperation.PUT, key);
+            requireEncryption(response.serverSideEncryptionAsString(), StoreOperation.PUT, key);
+            return true;
+        } catch (RuntimeException e) {
+            if (!replaces && hasStatus(e, 412)) {
+                return false;
+            }
+            var isLarge = BufferStream.sizeBytes(content) >= S3Clients.EXPECT_CONTINUE_BYTES;
+            throw errors.translate(StoreOperation.PUT, url(key), isLarge ? withErrorCode(e) : e);
+        }
+    }
+
+    private PutObjectResponse upload(String key, List<ByteBuffer> content, boolean replaces) {
         var sizeBytes = BufferStream.sizeBytes(content);
         var request =
                 PutObjectRequest.builder()
@@ -96,23 +118,47 @@ final class S3ObjectStore implements ObjectStore {
                         .key(absolute(key))
                         .contentMD5(md5(content))
                         .ifNoneMatch(replaces ? null : "*")
+                        .serverSideEncryption(encryption)
+                        .ssekmsKeyId(kmsKeyId)
                         .overrideConfiguration(timeout(sizeBytes))
                         .build();
         var body =
                 RequestBody.fromContentProvider(
                         () -> new BufferStream(content), sizeBytes, "application/octet-stream");
-        try {
-            requireField(
-                    InterruptibleCall.run(() -> client.putObject(request, body)).eTag(),
-                    "an ETag",
-                    StoreOperation.PUT,
-                    key);
-            return true;
-        } catch (RuntimeException e) {
-            if (!replaces && hasStatus(e, 412)) {
-                return false;
+        return InterruptibleCall.run(() -> client.putObject(request, body));
+    }
+
+    /// The JDK discards the body of a response that rejects a large upload before it has started. A
+    /// small upload usually gets the same response, with its code and message.
+    private RuntimeException withErrorCode(RuntimeException failure) {
+        if (failure instanceof S3Exception rejected
+                && rejected.statusCode() < 500
+                && S3Errors.code(rejected).isEmpty()) {
+            var key = StoreProbe.newKey();
+            try {
+                var _ = upload(key, List.of(ByteBuffer.allocate(1)), true);
+            } catch (RuntimeException e) {
+                return hasStatus(e, rejected.statusCode()) ? e : failure;
             }
-            throw errors.translate(StoreOperation.PUT, url(key), e);
+            try {
+                delete(key);
+            } catch (ObjectStoreException _) {
+                // The caller needs the failure of its own request.
+            }
+        }
+        return failure;
+    }
+
+    /// A store without this feature can ignore the header, and keep the object unencrypted.
+    private void requireEncryption(
+            @Nullable String confirmed, StoreOperation operation, String key) {
+        if (encryption != null && confirmed == null) {
+            throw new ObjectStoreException.Unavailable(
+                    operation,
+                    url(key),
+                    "the store did not confirm the server-side encryption "
+                            + encryption
+                            + ". Enable it in the store, or remove the setting");
         }
     }
 
@@ -234,17 +280,19 @@ final class S3ObjectStore implements ObjectStore {
     @Override
     public List<String> listDirectories(String prefix) {
         var names = new TreeSet<String>();
-        Optional<String> continuation = Optional.empty();
-        do {
-            var response = listPage(prefix, "/", continuation);
-            for (var common : response.commonPrefixes()) {
-                names.add(
-                        common.prefix()
-                                .substring(root.length() + prefix.length())
-                                .replace("/", ""));
-            }
-            continuation = continuation(response);
-        } while (continuation.isPresent());
+        var _ =
+                ListingPages.visitWhile(
+                        continuation -> listPage(prefix, "/", continuation),
+                        S3ObjectStore::continuation,
+                        page -> {
+                            for (var common : page.commonPrefixes()) {
+                                names.add(
+                                        common.prefix()
+                                                .substring(root.length() + prefix.length())
+                                                .replace("/", ""));
+                            }
+                            return true;
+                        });
         return names.stream().filter(StoreKeys::isValid).toList();
     }
 
@@ -316,7 +364,7 @@ final class S3ObjectStore implements ObjectStore {
     @Override
     public void copy(ObjectStore source, String sourceKey, String targetKey) {
         if (!(source instanceof S3ObjectStore other)
-                || !other.location.endpoint().equals(location.endpoint())) {
+                || !other.route.endpoint().equals(route.endpoint())) {
             ObjectStore.super.copy(source, sourceKey, targetKey);
             return;
         }
@@ -326,15 +374,20 @@ final class S3ObjectStore implements ObjectStore {
                         .sourceKey(other.absolute(sourceKey))
                         .destinationBucket(location.bucket())
                         .destinationKey(absolute(targetKey))
+                        .serverSideEncryption(encryption)
+                        .ssekmsKeyId(kmsKeyId)
                         .overrideConfiguration(timeout(ASSUMED_OBJECT_BYTES))
                         .build();
         try {
-            var result = client.copyObject(request).copyObjectResult();
+            var response = client.copyObject(request);
+            var result = response.copyObjectResult();
             requireField(
                     result == null ? null : result.eTag(),
                     "an ETag",
                     StoreOperation.COPY,
                     targetKey);
+            requireEncryption(
+                    response.serverSideEncryptionAsString(), StoreOperation.COPY, targetKey);
         } catch (RuntimeException e) {
             if (!(e instanceof S3Exception rejected)
                     || (rejected.statusCode() >= 500 && !hasStatus(e, 501))) {

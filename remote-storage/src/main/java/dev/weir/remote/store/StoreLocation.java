@@ -12,13 +12,15 @@ public sealed interface StoreLocation {
     /// Parses the settings of a location.
     ///
     /// @param url `s3://BUCKET[/PREFIX]` or `file:///DIRECTORY`
-    /// @param endpoint `http[s]://HOST[:PORT]` of an S3 server. If it is empty, the SDK uses
-    ///   `AWS_ENDPOINT_URL` or Amazon S3.
-    /// @param region the bucket's region. If it is empty, the SDK's default or `us-east-1` applies.
+    /// @param endpoint `http[s]://HOST[:PORT]` of an S3 server. If it is empty, that of the AWS
+    ///   configuration or Amazon S3 applies.
+    /// @param region the bucket's region. If it is empty, that of the AWS configuration or of the
+    ///   EC2 instance applies, or else `us-east-1`.
+    /// @param options ignored for a directory
     /// @throws IllegalArgumentException if a value is invalid. The message does not quote the
     ///   value, which might contain a secret.
-    static StoreLocation parse(String url, String endpoint, String region) {
-        return StoreLocationParser.parse(url, endpoint, region);
+    static StoreLocation parse(String url, String endpoint, String region, S3Options options) {
+        return StoreLocationParser.parse(url, endpoint, region, options);
     }
 
     /// Returns the normalized URL, without a trailing slash.
@@ -27,8 +29,8 @@ public sealed interface StoreLocation {
     /// Returns the location of the objects whose keys start with `path + "/"`.
     StoreLocation resolve(String path);
 
-    /// Opens the store, without a request to it. The first call for S3 loads the SDK, which can
-    /// take seconds. The caller closes the store.
+    /// Opens the store, without a request to it. For S3, this can take seconds to load the SDK and
+    /// to ask for the region of the EC2 instance. The caller closes the store.
     ///
     /// @throws ObjectStoreException if the SDK's configuration is invalid
     ObjectStore open();
@@ -41,7 +43,12 @@ public sealed interface StoreLocation {
     /// A prefix in a bucket.
     ///
     /// @param prefix without a leading or trailing slash; empty for the whole bucket
-    record S3(String bucket, String prefix, Optional<URI> endpoint, Optional<String> region)
+    record S3(
+            String bucket,
+            String prefix,
+            Optional<URI> endpoint,
+            Optional<String> region,
+            S3Options options)
             implements StoreLocation {
 
         @Override
@@ -52,7 +59,12 @@ public sealed interface StoreLocation {
         @Override
         public S3 resolve(String path) {
             StoreKeys.checkKey(path);
-            return new S3(bucket, prefix.isEmpty() ? path : prefix + "/" + path, endpoint, region);
+            return withPrefix(prefix.isEmpty() ? path : prefix + "/" + path);
+        }
+
+        /// Returns another prefix in the same bucket.
+        public S3 withPrefix(String other) {
+            return new S3(bucket, other, endpoint, region, options);
         }
 
         @Override

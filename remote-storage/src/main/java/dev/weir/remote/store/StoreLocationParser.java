@@ -13,6 +13,9 @@ final class StoreLocationParser {
 
     private static final Pattern BUCKET = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{2,254}");
     private static final Pattern REGION = Pattern.compile("[A-Za-z0-9-]{0,32}");
+    private static final Pattern KMS_KEY = Pattern.compile("[A-Za-z0-9:/._-]{0,2048}");
+    private static final Pattern HOST_BUCKET = Pattern.compile("[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]");
+    private static final Pattern IP_ADDRESS = Pattern.compile("[0-9.]+|\\[.*");
 
     /// The characters that all servers and proxies leave unchanged. Half of S3's 1,024 bytes for a
     /// key remain for the names below the prefix.
@@ -26,7 +29,7 @@ final class StoreLocationParser {
 
     private StoreLocationParser() {}
 
-    static StoreLocation parse(String url, String endpoint, String region) {
+    static StoreLocation parse(String url, String endpoint, String region, S3Options options) {
         var server = endpoint.isEmpty() ? Optional.<URI>empty() : Optional.of(endpoint(endpoint));
         require(REGION.matcher(region).matches(), "the region must be a name such as eu-west-1");
         var uri = uri(url, URL_FORM);
@@ -43,11 +46,44 @@ final class StoreLocationParser {
                 prefix.isEmpty() || (PREFIX.matcher(prefix).matches() && StoreKeys.isValid(prefix)),
                 "the URL's prefix must have at most 512 letters, digits, '.', '_', '=', '-' or"
                         + " single slashes, and no name '.' or '..'");
+        checkEncryption(options);
+        checkAddressingStyle(options.addressingStyle(), uri.getRawAuthority(), server);
         return new StoreLocation.S3(
                 uri.getRawAuthority(),
                 prefix,
                 server,
-                Optional.of(region).filter(name -> !name.isEmpty()));
+                Optional.of(region).filter(name -> !name.isEmpty()),
+                options);
+    }
+
+    private static void checkEncryption(S3Options options) {
+        require(
+                List.of("", "AES256", "aws:kms", "aws:kms:dsse").contains(options.sse()),
+                "the server-side encryption must be AES256, aws:kms or aws:kms:dsse");
+        require(
+                KMS_KEY.matcher(options.kmsKeyId()).matches(),
+                "the KMS key must be the id, alias or ARN of a key");
+        require(
+                options.kmsKeyId().isEmpty() || !options.sse().equals("AES256"),
+                "a KMS key needs the server-side encryption aws:kms or aws:kms:dsse, not AES256");
+    }
+
+    /// The SDK would silently use the path style if the bucket cannot be part of the host name.
+    private static void checkAddressingStyle(String style, String bucket, Optional<URI> endpoint) {
+        require(
+                List.of("", S3Options.PATH, S3Options.VIRTUAL).contains(style),
+                "the addressing style must be path or virtual");
+        if (style.equals(S3Options.VIRTUAL)) {
+            require(
+                    endpoint.filter(uri -> IP_ADDRESS.matcher(uri.getHost()).matches()).isEmpty(),
+                    "the addressing style virtual needs an endpoint with a host name, not an IP"
+                            + " address");
+            var isPlain = endpoint.filter(uri -> uri.getScheme().equals("http")).isPresent();
+            require(
+                    HOST_BUCKET.matcher(bucket).matches() && (isPlain || !bucket.contains(".")),
+                    "the addressing style virtual needs a bucket name of at most 63 lower-case"
+                            + " letters, digits or '-'");
+        }
     }
 
     private static URI endpoint(String text) {

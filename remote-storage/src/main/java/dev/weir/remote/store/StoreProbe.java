@@ -4,10 +4,11 @@ package dev.weir.remote.store;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.UUID;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Checks that a store supports and permits the requests of tiered storage.
 public final class StoreProbe {
+
+    private static final String PREFIX = "probe/";
 
     private StoreProbe() {}
 
@@ -24,7 +25,7 @@ public final class StoreProbe {
     ///
     /// @throws ObjectStoreException for the first request that fails; it names a missing permission
     public static void run(ObjectStore store) {
-        var key = "probe/" + UUID.randomUUID();
+        var key = newKey();
         var content = key.getBytes(StandardCharsets.UTF_8);
         store.put(key, content);
         try {
@@ -40,15 +41,18 @@ public final class StoreProbe {
         store.delete(key);
     }
 
+    /// Returns an unused key for an object that is deleted at once.
+    static String newKey() {
+        return PREFIX + UUID.randomUUID();
+    }
+
     private static void checkStored(ObjectStore store, String key, byte[] content) {
         var range = Arrays.copyOfRange(content, 1, content.length - 1);
         if (!Arrays.equals(store.getRange(key, 1, range.length), range)) {
             throw new ObjectStoreException.Unavailable(
                     StoreOperation.GET, key, "the store returned other bytes than were written");
         }
-        var isListed = new AtomicBoolean();
-        store.forEach("probe/", object -> isListed.compareAndSet(false, object.key().equals(key)));
-        if (!isListed.get()) {
+        if (!store.anyMatch(PREFIX, object -> object.key().equals(key))) {
             throw new ObjectStoreException.Unavailable(
                     StoreOperation.LIST,
                     key,

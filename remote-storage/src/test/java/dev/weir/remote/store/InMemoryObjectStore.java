@@ -18,6 +18,7 @@ public final class InMemoryObjectStore implements ObjectStore {
     private final NavigableMap<String, byte[]> objects = new ConcurrentSkipListMap<>();
     private final Map<StoreOperation, Long> requests = new ConcurrentHashMap<>();
     private volatile BiConsumer<StoreOperation, String> beforeRequest = (_, _) -> {};
+    private volatile boolean startsWithEmptyPage;
 
     /// Returns the objects by key. Tests may change the map and the arrays.
     public NavigableMap<String, byte[]> objects() {
@@ -32,6 +33,12 @@ public final class InMemoryObjectStore implements ObjectStore {
     /// Sets an action that gets each request's operation and key or prefix. It may block or throw.
     public void beforeRequest(BiConsumer<StoreOperation, String> action) {
         beforeRequest = action;
+    }
+
+    /// Makes each later listing start with an empty page, as a store may while it skips delete
+    /// markers.
+    public void startListingsWithEmptyPage() {
+        startsWithEmptyPage = true;
     }
 
     /// Makes all requests fail or succeed. Replaces the action of [#beforeRequest].
@@ -85,6 +92,9 @@ public final class InMemoryObjectStore implements ObjectStore {
     @Override
     public ObjectListing list(String prefix, Optional<String> continuation) {
         begin(StoreOperation.LIST, StoreKeys.checkPrefix(prefix));
+        if (startsWithEmptyPage && continuation.isEmpty()) {
+            return new ObjectListing(List.of(), Optional.of(prefix));
+        }
         var listed = new ArrayList<StoredObject>();
         for (var object : objects.tailMap(continuation.orElse(prefix), false).entrySet()) {
             if (!object.getKey().startsWith(prefix)) {

@@ -13,11 +13,10 @@ import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-import software.amazon.awssdk.regions.Region;
-import software.amazon.awssdk.services.sts.StsClient;
+import software.amazon.awssdk.protocols.jsoncore.JsonNode;
+import software.amazon.awssdk.services.s3.model.LifecycleRule;
 
 import java.io.IOException;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Consumer;
@@ -25,7 +24,7 @@ import java.util.function.Consumer;
 @Tag("tiered-storage")
 @Isolated("changes the credentials in the system properties")
 class MinioStoreTest extends S3ServerContractTest {
-    private static final Path GUIDE = Path.of("../docs/guides/tiered-storage.md");
+    private static final Path GUIDE = Path.of("../docs/guides/external-systems.md");
 
     private static S3Server server;
 
@@ -80,27 +79,68 @@ class MinioStoreTest extends S3ServerContractTest {
                                 .hasMessageContaining(permission));
     }
 
+    /// Without the rule for delete markers, listings of a versioned bucket become ever slower.
+    @Test
+    void storeAcceptsLifecycleRuleOfTheGuide() throws IOException {
+        var rule =
+                JsonNode.parser()
+                        .parse(jsonOfTheGuide("this lifecycle rule"))
+                        .asObject()
+                        .get("Rules")
+                        .asArray()
+                        .getFirst()
+                        .asObject();
+        var removesMarkers =
+                rule.get("Expiration").asObject().get("ExpiredObjectDeleteMarker").asBoolean();
+        var days =
+                Integer.valueOf(
+                        rule.get("NoncurrentVersionExpiration")
+                                .asObject()
+                                .get("NoncurrentDays")
+                                .asNumber());
+        var prefix = rule.get("Filter").asObject().get("Prefix").asString();
+        var built =
+                LifecycleRule.builder()
+                        .status(rule.get("Status").asString())
+                        .filter(filter -> filter.prefix(prefix))
+                        .expiration(
+                                expiration -> expiration.expiredObjectDeleteMarker(removesMarkers))
+                        .noncurrentVersionExpiration(expiration -> expiration.noncurrentDays(days))
+                        .build();
+
+        try (var credentials = new S3Credentials();
+                var client = server.newClient(credentials)) {
+            client.putBucketLifecycleConfiguration(
+                    request ->
+                            request.bucket(S3Server.BUCKET)
+                                    .lifecycleConfiguration(lifecycle -> lifecycle.rules(built)));
+            var stored =
+                    client.getBucketLifecycleConfiguration(
+                            request -> request.bucket(S3Server.BUCKET));
+            assertThat(stored.rules().getFirst().expiration().expiredObjectDeleteMarker()).isTrue();
+        }
+    }
+
     private static String policyOfTheGuide() throws IOException {
+        return jsonOfTheGuide("This IAM policy");
+    }
+
+    private static String jsonOfTheGuide(String introduction) throws IOException {
         var guide = Files.readString(GUIDE);
-        int start = guide.indexOf('{', guide.indexOf("This IAM policy"));
+        assertThat(guide).contains(introduction);
+        int start = guide.indexOf('{', guide.indexOf(introduction));
         return guide.substring(start, guide.indexOf("```", start))
                 .replace("acme-weir", S3Server.BUCKET);
     }
 
     /// Opens the policy's prefix with temporary credentials that have only its permissions.
     private static void withPolicy(String policy, Consumer<ObjectStore> action) {
-        try (var sts =
-                StsClient.builder()
-                        .endpointOverride(URI.create(server.endpoint()))
-                        .region(Region.of(S3Server.REGION))
-                        .build()) {
-            var session = sts.assumeRole(request -> request.policy(policy)).credentials();
-            System.setProperty("aws.accessKeyId", session.accessKeyId());
-            System.setProperty("aws.secretAccessKey", session.secretAccessKey());
-            System.setProperty("aws.sessionToken", session.sessionToken());
-            try (var limited = server.location("tiered").open()) {
-                action.accept(limited);
-            }
+        var session = server.assumeRole(policy);
+        System.setProperty("aws.accessKeyId", session.get("AWS_ACCESS_KEY_ID"));
+        System.setProperty("aws.secretAccessKey", session.get("AWS_SECRET_ACCESS_KEY"));
+        System.setProperty("aws.sessionToken", session.get("AWS_SESSION_TOKEN"));
+        try (var limited = server.location("tiered").open()) {
+            action.accept(limited);
         } finally {
             System.clearProperty("aws.sessionToken");
             S3Server.setCredentials();

@@ -129,7 +129,8 @@ public final class S3FaultProxy implements AutoCloseable {
                 location.bucket(),
                 location.prefix(),
                 Optional.of(URI.create(endpoint())),
-                location.region());
+                location.region(),
+                location.options());
     }
 
     /// Delays each later request.

@@ -55,7 +55,8 @@ class S3ResponsesTest {
     }
 
     private ObjectStore newStore() {
-        return StoreLocation.parse("s3://bucket/p", server.endpoint(), "").open();
+        return StoreLocation.parse("s3://bucket/p", server.endpoint(), "", S3Options.DEFAULT)
+                .open();
     }
 
     private static Action listing(boolean isTruncated, String token, String... keys) {

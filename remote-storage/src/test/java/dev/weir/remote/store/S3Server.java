@@ -10,6 +10,9 @@ import dev.weir.testkit.FreePorts;
 import org.jspecify.annotations.Nullable;
 
 import software.amazon.awssdk.core.exception.SdkException;
+import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.sts.StsClient;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -20,8 +23,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -33,6 +39,10 @@ public final class S3Server implements AutoCloseable {
 
     public static final String BUCKET = "weir-test";
     public static final String REGION = "us-east-1";
+
+    /// The only KMS key of [#minioWithTls].
+    public static final String KMS_KEY = "weir-test-key";
+
     public static final String ACCESS_KEY = "weir-test-access-key";
     public static final String SECRET_KEY = "weir-test-secret-key";
 
@@ -53,13 +63,19 @@ public final class S3Server implements AutoCloseable {
     private static @Nullable S3Server shared;
 
     private final Path directory;
+    private final String scheme;
     private final int port;
     private final ProcessBuilder command;
     private @Nullable Process process;
 
     private S3Server(
-            Path directory, int port, List<String> arguments, Map<String, String> variables) {
+            Path directory,
+            String scheme,
+            int port,
+            List<String> arguments,
+            Map<String, String> variables) {
         this.directory = directory;
+        this.scheme = scheme;
         this.port = port;
         command =
                 new ProcessBuilder("sh", "-c", SUPERVISOR, "sh")
@@ -114,11 +130,28 @@ public final class S3Server implements AutoCloseable {
                         jar,
                         "--properties",
                         "/dev/null");
-        return new S3Server(directory, port, arguments, Map.of());
+        return new S3Server(directory, "http", port, arguments, Map.of());
     }
 
     /// Starts MinIO, which `.ci/install tiered-storage` installs.
     public static S3Server minio(Path directory) {
+        return minio(directory, "http", Map.of());
+    }
+
+    /// Starts MinIO with TLS, a KMS key, and a host name below `domain` for each bucket.
+    ///
+    /// @param tls a directory with `tls.key`, and a `tls.crt` for `127.0.0.1` that this JVM trusts
+    public static S3Server minioWithTls(Path directory, Path tls, String domain)
+            throws IOException {
+        var certificates = Files.createDirectories(directory.resolve("certs"));
+        Files.copy(tls.resolve("tls.crt"), certificates.resolve("public.crt"));
+        Files.copy(tls.resolve("tls.key"), certificates.resolve("private.key"));
+        var key = KMS_KEY + ":" + Base64.getEncoder().encodeToString(new byte[32]);
+        return minio(
+                directory, "https", Map.of("MINIO_DOMAIN", domain, "MINIO_KMS_SECRET_KEY", key));
+    }
+
+    private static S3Server minio(Path directory, String scheme, Map<String, String> settings) {
         var port = FreePorts.next();
         var arguments =
                 List.of(
@@ -130,10 +163,8 @@ public final class S3Server implements AutoCloseable {
                         "--address",
                         "127.0.0.1:" + port,
                         "data");
-        return new S3Server(
-                directory,
-                port,
-                arguments,
+        var variables = new HashMap<>(settings);
+        variables.putAll(
                 Map.of(
                         "MINIO_ROOT_USER",
                         ACCESS_KEY,
@@ -145,6 +176,7 @@ public final class S3Server implements AutoCloseable {
                         "off",
                         "MINIO_CI_CD",
                         "on"));
+        return new S3Server(directory, scheme, port, arguments, variables);
     }
 
     /// Starts SeaweedFS, which `.ci/install tiered-storage` installs.
@@ -177,7 +209,7 @@ public final class S3Server implements AutoCloseable {
                         "s3.port.grpc")) {
             arguments.add("-" + option + "=" + FreePorts.next());
         }
-        return new S3Server(directory, port, arguments, ENVIRONMENT);
+        return new S3Server(directory, "http", port, arguments, ENVIRONMENT);
     }
 
     /// Makes the AWS SDK in this JVM use the servers' credentials.
@@ -193,13 +225,56 @@ public final class S3Server implements AutoCloseable {
 
     /// Returns the value for `remote.storage.endpoint`.
     public String endpoint() {
-        return "http://127.0.0.1:" + port;
+        return scheme + "://127.0.0.1:" + port;
+    }
+
+    /// Returns the variables with temporary credentials that have only a policy's permissions. Only
+    /// MinIO supports this.
+    public Map<String, String> assumeRole(String policy) {
+        try (var sts =
+                StsClient.builder()
+                        .endpointOverride(URI.create(endpoint()))
+                        .region(Region.of(REGION))
+                        .build()) {
+            var session = sts.assumeRole(request -> request.policy(policy)).credentials();
+            return Map.of(
+                    "AWS_ACCESS_KEY_ID",
+                    session.accessKeyId(),
+                    "AWS_SECRET_ACCESS_KEY",
+                    session.secretAccessKey(),
+                    "AWS_SESSION_TOKEN",
+                    session.sessionToken());
+        }
+    }
+
+    /// Returns the server-side encryption of each object, or an empty string if it has none.
+    public Map<String, String> encryptionByKey() {
+        var result = new HashMap<String, String>();
+        try (var credentials = new S3Credentials();
+                var client = newClient(credentials)) {
+            for (var object :
+                    client.listObjectsV2Paginator(list -> list.bucket(BUCKET)).contents()) {
+                var head = client.headObject(request -> request.bucket(BUCKET).key(object.key()));
+                result.put(
+                        object.key(),
+                        Objects.requireNonNullElse(head.serverSideEncryptionAsString(), ""));
+            }
+        }
+        return result;
+    }
+
+    S3Client newClient(S3Credentials credentials) {
+        return S3Clients.create(location(""), S3Route.of(location("")), credentials);
     }
 
     /// Returns a prefix of the bucket.
     public StoreLocation.S3 location(String prefix) {
         return new StoreLocation.S3(
-                BUCKET, prefix, Optional.of(URI.create(endpoint())), Optional.of(REGION));
+                BUCKET,
+                prefix,
+                Optional.of(URI.create(endpoint())),
+                Optional.of(REGION),
+                S3Options.DEFAULT);
     }
 
     /// Returns a prefix that no other test uses.
@@ -232,7 +307,7 @@ public final class S3Server implements AutoCloseable {
 
     private void awaitBucket(Process server) {
         try (var credentials = new S3Credentials();
-                var client = S3Clients.create(location(""), credentials);
+                var client = newClient(credentials);
                 var store = location("").open()) {
             await("the S3 server")
                     .atMost(Duration.ofMinutes(3))

@@ -20,7 +20,9 @@ abstract class S3ServerContractTest extends ObjectStoreContractTest {
 
     @Test
     void doesNotTakeAMissingBucketForAMissingObject() {
-        try (var missing = StoreLocation.parse("s3://missing", server().endpoint(), "").open()) {
+        try (var missing =
+                StoreLocation.parse("s3://missing", server().endpoint(), "", S3Options.DEFAULT)
+                        .open()) {
             assertThatThrownBy(() -> missing.get("a", 1))
                     .isInstanceOf(ObjectStoreException.Unavailable.class)
                     .hasMessageContaining("Create the bucket");

@@ -5,6 +5,8 @@ import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.outbound.OutboundHttp;
+
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -16,10 +18,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -30,7 +34,7 @@ import javax.net.ssl.SSLContext;
 /// Checks that a call ends if the server stalls during a transfer. Sockets have no write timeout,
 /// and closing a TLS socket can wait for a blocked write.
 @Tag("tiered-storage")
-@Isolated("changes the JVM's trust store")
+@Isolated("changes the certificate authorities of the process")
 class S3TimeoutTest {
 
     private static final String PASSWORD = "password";
@@ -53,21 +57,20 @@ class S3TimeoutTest {
                                         .split(" ")));
         assertThat(keytool.start().waitFor()).isZero();
         var keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-        keys.init(
-                KeyStore.getInstance(file.toFile(), PASSWORD.toCharArray()),
-                PASSWORD.toCharArray());
+        var keyStore = KeyStore.getInstance(file.toFile(), PASSWORD.toCharArray());
+        keys.init(keyStore, PASSWORD.toCharArray());
         var context = SSLContext.getInstance("TLS");
         context.init(keys.getKeyManagers(), null, null);
         tls = context.getServerSocketFactory();
-        System.setProperty("javax.net.ssl.trustStore", file.toString());
-        System.setProperty("javax.net.ssl.trustStorePassword", PASSWORD);
+        var certificate = keyStore.getCertificate(keyStore.aliases().nextElement());
+        var bundle = Files.write(directory.resolve("server.crt"), certificate.getEncoded());
+        OutboundHttp.configure(Map.of(OutboundHttp.CA_BUNDLE, bundle.toString()));
         S3Server.setCredentials();
     }
 
     @AfterAll
-    static void restoreTheTrustStore() {
-        System.clearProperty("javax.net.ssl.trustStore");
-        System.clearProperty("javax.net.ssl.trustStorePassword");
+    static void restoreTheAuthorities() throws IOException {
+        OutboundHttp.configure(System.getenv());
     }
 
     @ParameterizedTest
@@ -95,7 +98,10 @@ class S3TimeoutTest {
             listener.setSoTimeout(60_000);
             var location =
                     StoreLocation.parse(
-                            "s3://bucket", scheme + "://127.0.0.1:" + listener.getLocalPort(), "");
+                            "s3://bucket",
+                            scheme + "://127.0.0.1:" + listener.getLocalPort(),
+                            "",
+                            S3Options.DEFAULT);
             try (var store =
                     new S3ObjectStore((StoreLocation.S3) location, _ -> Duration.ofSeconds(8))) {
                 var call =

@@ -21,10 +21,15 @@ class StoreLocationTest {
         "file:///a@b,file:///a@b"
     })
     void normalizesUrls(String url, String normalized) {
-        var location = StoreLocation.parse(url, "https://host:9000/", "auto");
+        var location = StoreLocation.parse(url, "https://host:9000/", "auto", S3Options.DEFAULT);
         assertThat(location.url()).isEqualTo(normalized);
         assertThat(location.resolve("x/y"))
-                .isEqualTo(StoreLocation.parse(normalized + "/x/y", "https://host:9000", "auto"));
+                .isEqualTo(
+                        StoreLocation.parse(
+                                normalized + "/x/y",
+                                "https://host:9000",
+                                "auto",
+                                S3Options.DEFAULT));
     }
 
     @ParameterizedTest
@@ -50,7 +55,12 @@ class StoreLocationTest {
                         List.of("s3://bucket", value, ""),
                         List.of("s3://bucket", "", value))) {
             assertThatThrownBy(
-                            () -> StoreLocation.parse(values.get(0), values.get(1), values.get(2)))
+                            () ->
+                                    StoreLocation.parse(
+                                            values.get(0),
+                                            values.get(1),
+                                            values.get(2),
+                                            S3Options.DEFAULT))
                     .isInstanceOf(IllegalArgumentException.class)
                     .hasMessageNotContaining("hunter2")
                     .hasNoCause();

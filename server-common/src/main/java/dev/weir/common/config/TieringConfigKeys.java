@@ -75,7 +75,36 @@ public final class TieringConfigKeys {
                     "remote.storage.region",
                     "[A-Za-z0-9_-]{1,64}",
                     "the name of a region",
-                    "The bucket's region. If it is not set, nodes take it from their environment.");
+                    "The bucket's region. If it is not set, nodes take it from their AWS"
+                            + " configuration or their EC2 instance.");
+
+    /// Whether the bucket is in the path or in the host name of a request.
+    public static final ConfigKey ADDRESSING_STYLE =
+            location(
+                    "remote.storage.addressing.style",
+                    "path|virtual",
+                    "path or virtual",
+                    "Whether requests have the bucket in their path or in their host name. If it is"
+                        + " not set, nodes use the style of their AWS profile, or else `virtual`"
+                        + " for Amazon S3 and `path` for other stores.");
+
+    /// The server-side encryption that each upload requests.
+    public static final ConfigKey SSE =
+            location(
+                    "remote.storage.sse",
+                    "AES256|aws:kms|aws:kms:dsse",
+                    "AES256, aws:kms or aws:kms:dsse",
+                    "The server-side encryption that nodes request for new objects. If it is not"
+                            + " set, the bucket's default encryption applies.");
+
+    /// The KMS key for new objects.
+    public static final ConfigKey SSE_KMS_KEY_ID =
+            location(
+                    "remote.storage.sse.kms.key.id",
+                    "[A-Za-z0-9:/._-]{1,1000}",
+                    "the id, alias or ARN of a KMS key",
+                    "The KMS key for new objects. It makes `aws:kms` the default of"
+                            + " `remote.storage.sse`.");
 
     /// How long records wait for an upload.
     public static final ConfigKey UPLOAD_INTERVAL_MS =
@@ -122,6 +151,9 @@ public final class TieringConfigKeys {
                     URL,
                     ENDPOINT,
                     REGION,
+                    ADDRESSING_STYLE,
+                    SSE,
+                    SSE_KMS_KEY_ID,
                     UPLOAD_INTERVAL_MS,
                     DELETE_DELAY_MS,
                     COPY_BYTES_PER_SECOND,
@@ -129,11 +161,20 @@ public final class TieringConfigKeys {
 
     private TieringConfigKeys() {}
 
-    /// Returns whether the key `name` determines where nodes send records.
+    /// Returns whether the key `name` determines where or how nodes send records.
     public static boolean isLocation(String name) {
         return name.equals(URL.name())
                 || name.equals(ENDPOINT.name())
-                || name.equals(REGION.name());
+                || name.equals(REGION.name())
+                || isBucketOption(name);
+    }
+
+    /// Returns whether the key `name` sets the addressing style or the encryption. Nodes that
+    /// support only feature level 13 would ignore such a key.
+    public static boolean isBucketOption(String name) {
+        return name.equals(ADDRESSING_STYLE.name())
+                || name.equals(SSE.name())
+                || name.equals(SSE_KMS_KEY_ID.name());
     }
 
     /// Returns whether only a super user may change the key `name`. Such a key can send the records

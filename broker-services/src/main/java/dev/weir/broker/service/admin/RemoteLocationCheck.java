@@ -7,6 +7,7 @@ import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.service.remote.RemoteLocations;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.RemoteStorageConfig;
 import dev.weir.metadata.image.ClusterImage;
@@ -18,7 +19,6 @@ import dev.weir.remote.store.StoreLocation;
 import dev.weir.remote.store.StoreProbe;
 import dev.weir.time.Clock;
 
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -66,7 +66,7 @@ final class RemoteLocationCheck {
                             if (!isComplete) {
                                 thread.interrupt();
                                 throw unusable(
-                                        "the store did not respond within %d ms; check remote.storage.endpoint"
+                                        "the store did not respond within %d ms; check remote.storage.endpoint, remote.storage.region and the node's HTTPS_PROXY"
                                                 .formatted(timeoutMs));
                             }
                             return true;
@@ -76,11 +76,7 @@ final class RemoteLocationCheck {
     private StoreLocation parse(RemoteStorageConfig settings) {
         StoreLocation location;
         try {
-            location =
-                    StoreLocation.parse(
-                            settings.url(),
-                            settings.endpoint().orElse(""),
-                            settings.region().orElse(""));
+            location = RemoteLocations.parse(settings);
         } catch (IllegalArgumentException e) {
             throw unusable(String.valueOf(e.getMessage()));
         }
@@ -127,9 +123,12 @@ final class RemoteLocationCheck {
         var keys =
                 new PartitionKeys(image.activation().timelines().formationId().orElseThrow(), id);
         long version = image.topics().partition(id).orElseThrow().remoteLog().version();
-        return store.list(keys.prefix(ObjectKind.MANIFEST), Optional.empty()).objects().stream()
-                .flatMap(object -> keys.parse(object.key()).stream())
-                .anyMatch(name -> name.id().version() >= version);
+        return store.anyMatch(
+                keys.prefix(ObjectKind.MANIFEST),
+                object ->
+                        keys.parse(object.key())
+                                .filter(name -> name.id().version() >= version)
+                                .isPresent());
     }
 
     private ApiException unusable(String reason) {

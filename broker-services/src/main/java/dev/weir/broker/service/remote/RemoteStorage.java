@@ -109,9 +109,7 @@ public final class RemoteStorage implements AutoCloseable {
 
     private StoreLocation location(RemoteStorageConfig config, StoreOperation operation) {
         try {
-            var location =
-                    StoreLocation.parse(
-                            config.url(), config.endpoint().orElse(""), config.region().orElse(""));
+            var location = RemoteLocations.parse(config);
             if (location instanceof StoreLocation.Directory && !allowsFiles) {
                 throw new ObjectStoreException.AccessDenied(
                         operation,

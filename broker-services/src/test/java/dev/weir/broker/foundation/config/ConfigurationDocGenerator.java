@@ -105,6 +105,8 @@ final class ConfigurationDocGenerator {
                 | `WEIR_DEBUG` | - | If set to any value, a command that fails prints the stack trace after the error message. |
                 | `WEIR_BOOTSTRAP` | `127.0.0.1:9400` | The default value of the `--bootstrap` option. |
                 | `WEIR_PROFILE` | None | The default value of the `--profile` option: a [directory](../guides/clients.md#profiles) with the certificates and credentials for a secure cluster. |
+                | `WEIR_CA_BUNDLE` | - | A PEM file of [additional certificate authorities](../guides/external-systems.md#private-certificate-authorities) for buckets, token issuers and other schema registries. |
+                | `HTTPS_PROXY`, `HTTP_PROXY`, `NO_PROXY` | - | The [proxies](../guides/external-systems.md#forward-proxies) for those systems. |
                 | `WEIR_CACHE_DIR` | the shared directory (`WEIR_SHARED_DIR`) if it is usable; otherwise `$XDG_CACHE_HOME/weir`, or `~/.cache/weir` | The directory into which the single-file `weir` binary unpacks itself. Each version is unpacked once and takes 340 MB. If unpacking fails, the binary prints a warning and uses a directory under `TMPDIR`, or under `/tmp` if `TMPDIR` is not set. The `./weir` script in the source tree uses `broker-node/target/unpacked`. |
                 | `WEIR_SHARED_DIR` | `/usr/local/lib/weir` | An existing directory in which one unpacked copy of the binary is shared by all users. The owner of the directory unpacks the copy by running the binary. An empty value disables the shared directory. |
                 | `JDK25_HOME` | - | The JDK 25 installation that the build uses if `JAVA_HOME` does not point to a JDK 25. |

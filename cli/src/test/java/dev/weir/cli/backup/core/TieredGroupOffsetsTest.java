@@ -17,7 +17,8 @@ import java.util.stream.Stream;
 /// Tests the group offsets of a backup whose tiered topics are uploaded only in part.
 class TieredGroupOffsetsTest {
     private static final TieredSource SOURCE =
-            new TieredSource("s3://b/p", "", "", new TopicFilter(List.of(), List.of("skipped")));
+            new TieredSource(
+                    "s3://b/p", "", "", null, new TopicFilter(List.of(), List.of("skipped")));
     private BackupManifest backup = BackupManifest.empty("cluster");
 
     private static TopicBackup topic(String name, long uploaded, long end) {

@@ -74,6 +74,9 @@ public final class FeatureGate {
         if (SchemaConfigKeys.contains(key)) {
             return require(image, FeatureLevels.SCHEMA_REGISTRY_LEVEL, "the setting " + key);
         }
+        if (TieringConfigKeys.isBucketOption(key)) {
+            return require(image, FeatureLevels.LEVEL_14, "the setting " + key);
+        }
         if (TieringConfigKeys.requiresTiering(key, value)) {
             return require(image, FeatureLevels.TIERED_STORAGE_LEVEL, "the setting " + key);
         }

@@ -15,6 +15,7 @@ import dev.weir.common.RemoteLogState;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigScope;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.config.TopicDefaults;
@@ -26,6 +27,7 @@ import dev.weir.metadata.controller.core.ControllerCommand.RemoteLogCommand.Remo
 import dev.weir.metadata.controller.core.ControllerCommand.RemoteLogCommand.StartDeleteDelay;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.ConfigSet;
+import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.RemoteLogChanged;
@@ -317,6 +319,25 @@ class TieringDecisionsTest {
         assertThat(FeatureGate.requireForConfig(old, "remote.storage.url", "s3://b")).isPresent();
         assertThat(FeatureGate.requireForConfig(old, "remote.storage.enable", "false")).isEmpty();
         assertThat(FeatureGate.requireForConfig(old, "local.retention.ms", "5")).isEmpty();
+    }
+
+    @Test
+    void addressingAndEncryptionWaitUntilNoNodeWouldIgnoreThem() {
+        for (var key : List.of("addressing.style", "sse", "sse.kms.key.id")) {
+            var name = "remote.storage." + key;
+
+            assertThat(
+                            FeatureGate.requireForConfig(
+                                    atLevel(FeatureLevels.TIERED_STORAGE_LEVEL), name, "a"))
+                    .isPresent();
+            assertThat(FeatureGate.requireForConfig(atLevel(FeatureLevels.LEVEL_14), name, "a"))
+                    .isEmpty();
+        }
+    }
+
+    private static ClusterImage atLevel(int level) {
+        return ClusterImage.EMPTY.with(
+                List.of(new FeatureLevelSet(FeatureLevelSet.WEIR_VERSION, level)));
     }
 
     private RemoteLogState log(long version, long endOffset) {
