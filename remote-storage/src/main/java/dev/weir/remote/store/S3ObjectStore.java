@@ -99,7 +99,7 @@ final class S3ObjectStore implements ObjectStore {
         try {
             var response = upload(key, content, replaces);
             requireField(response.eTag(), "an ETag", StoreOperation.PUT, key);
-            requireEncryption(response.serverSideEncryptionAsString(), StoreOperation.PUT, key);
+            requireEncryption(response.serverSideEncryptionAsString(), key);
             return true;
         } catch (RuntimeException e) {
             if (!replaces && hasStatus(e, 412)) {
@@ -150,11 +150,10 @@ final class S3ObjectStore implements ObjectStore {
     }
 
     /// A store without this feature can ignore the header, and keep the object unencrypted.
-    private void requireEncryption(
-            @Nullable String confirmed, StoreOperation operation, String key) {
+    private void requireEncryption(@Nullable String confirmed, String key) {
         if (encryption != null && confirmed == null) {
             throw new ObjectStoreException.Unavailable(
-                    operation,
+                    StoreOperation.PUT,
                     url(key),
                     "the store did not confirm the server-side encryption "
                             + encryption
@@ -379,15 +378,13 @@ final class S3ObjectStore implements ObjectStore {
                         .overrideConfiguration(timeout(ASSUMED_OBJECT_BYTES))
                         .build();
         try {
-            var response = client.copyObject(request);
-            var result = response.copyObjectResult();
+            // Unlike an upload, a copy gets no confirmation of its encryption from MinIO.
+            var result = client.copyObject(request).copyObjectResult();
             requireField(
                     result == null ? null : result.eTag(),
                     "an ETag",
                     StoreOperation.COPY,
                     targetKey);
-            requireEncryption(
-                    response.serverSideEncryptionAsString(), StoreOperation.COPY, targetKey);
         } catch (RuntimeException e) {
             if (!(e instanceof S3Exception rejected)
                     || (rejected.statusCode() >= 500 && !hasStatus(e, 501))) {
