@@ -224,6 +224,7 @@ class AvroSchemaTest {
             written.add(field("f" + i, debezium("long", "Timestamp")));
         }
         read.add(INT_FIELD);
+        written.add(field("a", "'string'"));
         var reader = parse(record("R", read.toArray(String[]::new)));
         var writer = parse(record("R", written.toArray(String[]::new)));
 
