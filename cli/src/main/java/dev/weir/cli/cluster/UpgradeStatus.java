@@ -182,7 +182,9 @@ record UpgradeStatus(int featureLevel, List<Node> nodes, Binary binary) {
             case FeatureLevels.SCHEMA_REGISTRY_LEVEL -> "the schema registry and schema validation";
             case FeatureLevels.TIERED_STORAGE_LEVEL -> "tiered storage";
             case FeatureLevels.LEVEL_14 ->
-                    "acknowledging missed records, and keeping replicas that were placed by hand";
+                    "acknowledging missed records, keeping replicas that were placed by hand, the"
+                        + " bucket's addressing style and encryption, and inferring the draft of"
+                        + " JSON schemas";
             default -> "the features that the changelog lists for it";
         };
     }

@@ -59,8 +59,9 @@ public final class FeatureLevels {
     public static final int TIERED_STORAGE_LEVEL = 13;
 
     /// The level of every format and protocol that release 0.1.0, which ends at level 13, cannot
-    /// read: manual placements, and the acknowledgement of records that a group has missed. A
-    /// release adds at most one level.
+    /// read: manual placements, the acknowledgement of records that a group has missed, the
+    /// bucket's addressing style and encryption, and inferred drafts of JSON schemas. A release
+    /// adds at most one level.
     public static final int LEVEL_14 = 14;
 
     /// The highest level that this build supports, and the level of a new cluster.
