@@ -13,8 +13,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /// Validates the Helm chart and the Compose file with `helm` and `docker-compose`. Also checks that
 /// the environment variables that these files set for a node form a valid broker configuration.
@@ -80,6 +83,21 @@ class DeploymentFilesIT {
                 .containsPattern("secretKeyRef:\\s+key: AWS_SECRET_ACCESS_KEY\\s+name: s3")
                 .containsPattern("AWS_REGION\\s+value: eu");
         assertThat(render("{\"tieredStorage\": null}")).doesNotContain("AWS_");
+    }
+
+    @Test
+    void guideSetsTheCaBundleAndTheProxyThroughTheChart() throws IOException {
+        var guide = Files.readString(Path.of("../docs/guides/containers.md"));
+        var example = Pattern.compile("(?s)# Use a private CA.*?```yaml\n(.*?)```").matcher(guide);
+        assertThat(example.find()).isTrue();
+        var chart = RenderedChart.of(example.group(1));
+        var environment = chart.environment(1);
+
+        assertThat(load(environment).nodeId()).isEqualTo(1);
+        assertThat(environment).containsKeys("HTTPS_PROXY", "NO_PROXY");
+        assertThat(chart.container().path("env").findValues("secretKeyRef")).hasSize(1);
+        assertThat(chart.container().findValuesAsText("mountPath"))
+                .anyMatch(mount -> environment.get("WEIR_CA_BUNDLE").startsWith(mount + "/"));
     }
 
     @Test
