@@ -401,7 +401,8 @@ public final class GroupCoordinatorShard
 
     @Override
     public List<GroupEffect> takeImmediateEffects() {
-        return transactions == null ? List.of() : transactions.takeImmediateEffects();
+        return shareGroups.takeImmediateEffects(
+                transactions == null ? List.of() : transactions.takeImmediateEffects());
     }
 
     private ResourceOwner ownerOf(String name) {

@@ -61,8 +61,11 @@ final class ShareWaiters {
                 mayAcquireFrom(partitions, holder, request.demand())
                         || (holder.memberId.isEmpty()
                                 && KafkaConsumers.asksLeadersInTurn(holder, request.demand()));
-        if (needsPoll || request.maxWaitMs() == 0 || consumers.tryRefer(holder, request.demand())) {
+        if (needsPoll || request.maxWaitMs() == 0) {
             context.host.respond(callId, new ShareResult.Awaited(needsPoll));
+        } else if (consumers.tryRefer(holder, request.demand())) {
+            // The consumer passes each idle leader for every poll, so a commit would be too slow.
+            context.host.respondAtOnce(callId, new ShareResult.Awaited(false));
         } else if (context.host.admitsState(bytes)) {
             var timeout = context.timers.create(() -> end(session, false));
             timeout.set(context.nowMs() + request.maxWaitMs());
