@@ -31,8 +31,7 @@ final class S3Clients {
                         .crossRegionAccessEnabled(location.region().isEmpty())
                         .forcePathStyle(route.isPathStyle())
                         // Many other servers reject the CRC trailers and the chunked encoding of
-                        // the
-                        // defaults.
+                        // the defaults.
                         .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
                         .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
                         .serviceConfiguration(
