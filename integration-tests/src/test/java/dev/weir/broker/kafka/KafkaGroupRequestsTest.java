@@ -406,7 +406,7 @@ class KafkaGroupRequestsTest {
     @Test
     void groupConfigurationIsDurableListedAndUsedByTheCoordinator() throws Exception {
         var group = new ConfigResource(ConfigResource.Type.GROUP, group("configured"));
-        assertThat(configOf(group).entries()).hasSize(17).allMatch(ConfigEntry::isDefault);
+        assertThat(configOf(group).entries()).hasSize(21).allMatch(ConfigEntry::isDefault);
 
         set(group, HEARTBEAT_INTERVAL, "7000");
         node.restart();
