@@ -31,6 +31,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
@@ -283,6 +284,7 @@ record AlterConfigsHandler(ConfigAdminService configs, KafkaClusterView node) {
                         .forEach(elements::add);
                 var operands = KafkaConfigType.elements(required(key, change));
                 if (change.operation() == Operation.APPEND) {
+                    requireElement(change, elements);
                     elements.addAll(operands);
                 } else {
                     operands.forEach(elements::remove);
@@ -290,6 +292,19 @@ record AlterConfigsHandler(ConfigAdminService configs, KafkaClusterView node) {
                 yield Optional.of(String.join(",", elements));
             }
         };
+    }
+
+    /// Kafka would append an empty element, which a topic's cleanup policy must not have.
+    private static void requireElement(Change change, Set<String> current) {
+        if (change.name().equals(ConfigKeys.CLEANUP_POLICY.name())
+                && "".equals(change.value())
+                && !current.isEmpty()) {
+            throw new ApiException(
+                    ApiError.of(
+                            ErrorReason.INVALID_CONFIG,
+                            "cannot append an empty value to cleanup.policy; append compact or"
+                                    + " delete"));
+        }
     }
 
     private static String required(String key, Change change) {
