@@ -101,10 +101,11 @@ final class ProducerParticipation<W> {
 
     /// @throws IllegalStateException if the open transaction and the grant have different epochs
     void checkInvariant() {
-        ReplicaInvariants.check(
-                !isOpen() || grant == null || openEpoch == minEpoch,
-                "the open transaction and the grant have different epochs for producer id",
-                producerId);
+        if (isOpen() && grant != null && openEpoch != minEpoch) {
+            throw new IllegalStateException(
+                    "the open transaction and the grant have different epochs for producer id: "
+                            + producerId);
+        }
     }
 
     private boolean isOpen() {
