@@ -2,7 +2,7 @@
 package dev.weir.broker;
 
 import dev.weir.replica.TransactionChannel;
-import dev.weir.replica.core.TransactionMessage;
+import dev.weir.replica.core.transaction.TransactionMessage;
 
 /// A [TransactionChannel] whose destination is set after it has been created.
 ///

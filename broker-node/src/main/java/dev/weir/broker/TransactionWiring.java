@@ -19,7 +19,7 @@ import dev.weir.broker.service.transaction.core.TransactionSettings;
 import dev.weir.broker.service.transaction.wire.TransactionLinks;
 import dev.weir.metadata.watch.ImageSubscription;
 import dev.weir.replica.TransactionChannel;
-import dev.weir.replica.core.TransactionMessage;
+import dev.weir.replica.core.transaction.TransactionMessage;
 import dev.weir.time.Clock;
 
 import io.grpc.ServerServiceDefinition;

@@ -82,7 +82,7 @@ class BrokerArchitectureTest {
                         "dev.weir.metadata.image",
                         "dev.weir.metadata.record",
                         "dev.weir.regex",
-                        "dev.weir.replica.core",
+                        "dev.weir.replica.core..",
                         "java.lang..",
                         "java.nio",
                         "java.util",

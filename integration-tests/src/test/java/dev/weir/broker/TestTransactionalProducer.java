@@ -19,7 +19,7 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.transaction.TransactionService;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
-import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.transaction.ProducerIdentity;
 
 import io.grpc.Channel;
 import io.grpc.StatusRuntimeException;

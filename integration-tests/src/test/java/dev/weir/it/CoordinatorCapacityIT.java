@@ -16,7 +16,7 @@ import dev.weir.client.AdminResults;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.WeirClient;
-import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.transaction.ProducerIdentity;
 import dev.weir.testkit.Await;
 import dev.weir.testkit.Latency;
 

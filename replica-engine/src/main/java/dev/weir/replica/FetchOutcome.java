@@ -3,7 +3,7 @@ package dev.weir.replica;
 
 import dev.weir.log.producer.AbortedTransaction;
 import dev.weir.log.segment.LogSlice;
-import dev.weir.replica.core.NotLeaderHint;
+import dev.weir.replica.core.partition.NotLeaderHint;
 
 import java.util.List;
 import java.util.OptionalLong;

@@ -2,7 +2,7 @@
 package dev.weir.replica;
 
 import dev.weir.common.limits.ResourceOwner;
-import dev.weir.replica.core.IsolationLevel;
+import dev.weir.replica.core.fetch.IsolationLevel;
 
 import java.util.OptionalInt;
 import java.util.OptionalLong;

@@ -5,7 +5,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.common.limits.FairShare;
 import dev.weir.common.limits.ResourceOwner;
-import dev.weir.replica.core.KeyWindowBudget;
+import dev.weir.replica.core.produce.KeyWindowBudget;
 
 import java.util.HashMap;
 import java.util.Map;

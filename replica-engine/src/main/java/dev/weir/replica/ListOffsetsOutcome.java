@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica;
 
-import dev.weir.replica.core.NotLeaderHint;
+import dev.weir.replica.core.partition.NotLeaderHint;
 
 import java.util.OptionalLong;
 

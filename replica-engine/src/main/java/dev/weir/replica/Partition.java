@@ -6,11 +6,11 @@ import dev.weir.common.limits.ResourceOwner;
 import dev.weir.log.DiskHeadroom;
 import dev.weir.log.producer.ActiveProducer;
 import dev.weir.log.segment.SegmentInfo;
-import dev.weir.replica.core.LogTail;
-import dev.weir.replica.core.OffsetInspection;
-import dev.weir.replica.core.OffsetQuery;
-import dev.weir.replica.core.ReplicaDiagnostics;
-import dev.weir.replica.core.TransactionMessage;
+import dev.weir.replica.core.fetch.OffsetInspection;
+import dev.weir.replica.core.fetch.OffsetQuery;
+import dev.weir.replica.core.replication.LogTail;
+import dev.weir.replica.core.status.ReplicaDiagnostics;
+import dev.weir.replica.core.transaction.TransactionMessage;
 
 import java.util.List;
 import java.util.Optional;

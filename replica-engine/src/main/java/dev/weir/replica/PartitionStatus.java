@@ -9,7 +9,8 @@ import java.util.Optional;
 /// An immutable snapshot of a replica's leadership, offsets and health, as last published by the
 /// replica.
 ///
-/// @param leaderId the leader's node id, or [dev.weir.replica.core.PartitionAssignment#NO_LEADER]
+/// @param leaderId the leader's node id, or
+///   [dev.weir.replica.core.partition.PartitionAssignment#NO_LEADER]
 /// @param leading whether this node is the leader and accepts produce requests
 /// @param logStartOffset the first offset that has not expired or been deleted, inclusive. It is
 ///   not readable while the replica [has lost uploads][Partition#hasLostUploads].

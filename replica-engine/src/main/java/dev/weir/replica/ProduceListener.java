@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica;
 
-import dev.weir.replica.core.ProduceOutcome;
+import dev.weir.replica.core.produce.ProduceOutcome;
 
 /// Receives the outcome of one produce request, and is notified when the batch's buffer can be
 /// reused.

@@ -2,8 +2,8 @@
 package dev.weir.replica;
 
 import dev.weir.log.producer.ProducerOwner;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.ProduceCondition;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceCondition;
 
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica;
 
-import dev.weir.replica.core.TransactionMessage;
+import dev.weir.replica.core.transaction.TransactionMessage;
 
 /// Sends messages from the partitions on this node to the coordinators of their transactions.
 /// Responses arrive through [Partition#onTransactionMessage].

@@ -47,11 +47,11 @@ class ArchitectureTest {
     void corePackagesUseNoIoOrThreads() {
         classes()
                 .that()
-                .resideInAPackage("dev.weir.replica..core")
+                .resideInAPackage("dev.weir.replica..core..")
                 .should()
                 .onlyDependOnClassesThat()
                 .resideInAnyPackage(
-                        "dev.weir.replica..core",
+                        "dev.weir.replica..core..",
                         "dev.weir.common..",
                         "dev.weir.log.epoch",
                         "dev.weir.log.producer",
@@ -71,7 +71,7 @@ class ArchitectureTest {
     void corePackagesUseNoClockOrRandomness() {
         noClasses()
                 .that()
-                .resideInAPackage("dev.weir.replica..core")
+                .resideInAPackage("dev.weir.replica..core..")
                 .should()
                 .callMethod(System.class, "currentTimeMillis")
                 .orShould()

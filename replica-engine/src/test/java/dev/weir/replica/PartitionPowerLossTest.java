@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.Durability;
-import dev.weir.replica.core.ProduceOutcome;
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceOutcome;
 import dev.weir.replica.shell.PartitionFixture;
 import dev.weir.replica.shell.TestBatches;
 

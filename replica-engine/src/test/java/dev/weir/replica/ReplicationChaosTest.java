@@ -4,10 +4,10 @@ package dev.weir.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.log.sim.CrashPolicy;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.ProduceOutcome;
-import dev.weir.replica.core.ReplicaMessage;
-import dev.weir.replica.core.ReplicationLane;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceOutcome;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
 import dev.weir.replica.shell.InMemoryReplicaCluster;
 import dev.weir.replica.shell.InMemoryReplicaNode;
 import dev.weir.replica.shell.TestBatches;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.replica.core.ReplicationLane;
+import dev.weir.replica.core.replication.ReplicationLane;
 
 /// Injects random faults into a [ClusterSimulation]. It never injects a fault that would destroy
 /// the last intact replica of a committed record.

@@ -30,7 +30,7 @@ final class ClusterMutations {
                     inReplica(
                             "commits unflushed records with durability fsync",
                             "A1 Q I",
-                            "ReplicaOffsets",
+                            "replication/ReplicaOffsets",
                             "return durability == Durability.FSYNC ? durableOffset :"
                                     + " appendedOffset;",
                             "return appendedOffset;"),
@@ -96,7 +96,7 @@ final class ClusterMutations {
                     inReplica(
                                     "a follower serves uncommitted records",
                                     "D",
-                                    "ReplicaStateSnapshot",
+                                    "status/ReplicaStateSnapshot",
                                     "? new FetchDecision.Read(endOffset) : new"
                                             + " FetchDecision.Wait();",
                                     "? new FetchDecision.Read(logEndOffset) : new"
@@ -105,13 +105,13 @@ final class ClusterMutations {
                     inReplica(
                             "a leader serves a client that has seen a newer epoch",
                             "C D E",
-                            "ReplicaStateSnapshot",
+                            "status/ReplicaStateSnapshot",
                             "|| isLastResort) && isEpochCurrent(knownEpoch);",
                             "|| isLastResort);"),
                     inReplica(
                             "serves uncommitted records",
                             "D",
-                            "ReplicaStateSnapshot",
+                            "status/ReplicaStateSnapshot",
                             "if (offset < endOffset) {\n"
                                     + "            return new FetchDecision.Read(endOffset);",
                             "if (offset < logEndOffset) {\n"
@@ -166,7 +166,7 @@ final class ClusterMutations {
                     inReplica(
                             "serves deleted records that are still in the log",
                             "J",
-                            "ReplicaStateSnapshot",
+                            "status/ReplicaStateSnapshot",
                             "return Math.max(logStartOffset, deletedEndOffset);",
                             "return logStartOffset;"),
                     new Mutation(
@@ -291,7 +291,7 @@ final class ClusterMutations {
                             "returns the latest offset before the high watermark reaches the epoch"
                                     + " start",
                             "C",
-                            "ReplicaStateSnapshot",
+                            "status/ReplicaStateSnapshot",
                             "highWatermark >= leader.epochStartOffset();",
                             "leader.epochStartOffset() >= 0;"),
                     inReplica(

@@ -321,7 +321,7 @@ final class ClusterSimulation {
         }
         for (var other : nodes) {
             if (other != node && other.isUp()) {
-                for (var lane : dev.weir.replica.core.ReplicationLane.values()) {
+                for (var lane : dev.weir.replica.core.replication.ReplicationLane.values()) {
                     SimReplicaLinks.notify(this, other, node.id(), lane, engine.nextInt(40));
                 }
             }

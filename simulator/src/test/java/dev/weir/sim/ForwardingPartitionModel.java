@@ -5,10 +5,10 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.record.RecordBatch;
 import dev.weir.replica.ProduceListener;
-import dev.weir.replica.core.Durability;
-import dev.weir.replica.core.NotLeaderHint;
-import dev.weir.replica.core.ProduceOutcome;
-import dev.weir.replica.core.ProduceReceipt;
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.partition.NotLeaderHint;
+import dev.weir.replica.core.produce.ProduceOutcome;
+import dev.weir.replica.core.produce.ProduceReceipt;
 
 import java.util.ArrayList;
 import java.util.Arrays;

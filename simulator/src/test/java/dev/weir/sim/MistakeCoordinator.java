@@ -2,11 +2,11 @@
 package dev.weir.sim;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.core.OutcomeRun;
-import dev.weir.replica.core.ProducerIdentity;
-import dev.weir.replica.core.TransactionMessage;
-import dev.weir.replica.core.TransactionRejection;
-import dev.weir.replica.core.TransactionalProducerIds;
+import dev.weir.replica.core.transaction.OutcomeRun;
+import dev.weir.replica.core.transaction.ProducerIdentity;
+import dev.weir.replica.core.transaction.TransactionMessage;
+import dev.weir.replica.core.transaction.TransactionRejection;
+import dev.weir.replica.core.transaction.TransactionalProducerIds;
 
 import java.util.ArrayList;
 import java.util.BitSet;

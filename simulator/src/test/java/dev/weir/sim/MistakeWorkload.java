@@ -8,8 +8,8 @@ import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.replica.ProduceListener;
 import dev.weir.replica.ProduceParams;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.ProduceOutcome;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceOutcome;
 
 import org.jspecify.annotations.Nullable;
 

@@ -13,8 +13,8 @@ import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ReplicaFault;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.ReplicaControllerChannel;
-import dev.weir.replica.core.AlterIsrOutcome;
 import dev.weir.replica.core.ReplicaEffect;
+import dev.weir.replica.core.partition.AlterIsrOutcome;
 import dev.weir.replica.shell.LocalPartition;
 
 import org.jspecify.annotations.Nullable;

@@ -10,8 +10,8 @@ import dev.weir.broker.service.transaction.core.TransactionEvent;
 import dev.weir.broker.service.transaction.core.TransactionResult;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.ProduceParams;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.ProduceOutcome;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceOutcome;
 
 import org.jspecify.annotations.Nullable;
 

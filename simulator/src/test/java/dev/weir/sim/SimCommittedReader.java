@@ -9,7 +9,7 @@ import dev.weir.record.RecordBatches;
 import dev.weir.record.RecordReader;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
-import dev.weir.replica.core.IsolationLevel;
+import dev.weir.replica.core.fetch.IsolationLevel;
 import dev.weir.replica.shell.LocalPartition;
 
 import java.util.Comparator;

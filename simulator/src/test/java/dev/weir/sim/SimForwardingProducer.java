@@ -10,8 +10,8 @@ import dev.weir.broker.service.produce.ProduceBatchListener;
 import dev.weir.broker.service.produce.ProduceSession;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.ProduceReceipt;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceReceipt;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

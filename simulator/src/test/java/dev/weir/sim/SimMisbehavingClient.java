@@ -7,9 +7,9 @@ import dev.weir.broker.service.group.core.GroupEvent;
 import dev.weir.broker.service.transaction.core.TransactionEvent;
 import dev.weir.broker.service.transaction.core.TransactionResult;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.ProduceOutcome;
-import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceOutcome;
+import dev.weir.replica.core.transaction.ProducerIdentity;
 
 import java.util.List;
 import java.util.Map;

@@ -9,10 +9,10 @@ import dev.weir.replica.FetchListener;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.ProduceListener;
-import dev.weir.replica.core.Durability;
-import dev.weir.replica.core.NotLeaderHint;
-import dev.weir.replica.core.ProduceOutcome;
-import dev.weir.replica.core.ProduceReceipt;
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.partition.NotLeaderHint;
+import dev.weir.replica.core.produce.ProduceOutcome;
+import dev.weir.replica.core.produce.ProduceReceipt;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -17,9 +17,9 @@ import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.PendingFetch;
 import dev.weir.replica.ProduceListener;
 import dev.weir.replica.ProduceParams;
-import dev.weir.replica.core.OffsetInspection;
-import dev.weir.replica.core.OffsetQuery;
-import dev.weir.replica.core.ReplicaDiagnostics;
+import dev.weir.replica.core.fetch.OffsetInspection;
+import dev.weir.replica.core.fetch.OffsetQuery;
+import dev.weir.replica.core.status.ReplicaDiagnostics;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

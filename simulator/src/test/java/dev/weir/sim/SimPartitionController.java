@@ -17,8 +17,8 @@ import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.ReplicasChanged;
 import dev.weir.metadata.record.TopicCreated;
-import dev.weir.replica.core.AlterIsrOutcome;
 import dev.weir.replica.core.ReplicaEffect;
+import dev.weir.replica.core.partition.AlterIsrOutcome;
 
 import java.util.ArrayList;
 import java.util.List;

@@ -3,8 +3,8 @@ package dev.weir.sim;
 
 import dev.weir.client.internal.core.ProduceAck;
 import dev.weir.replica.ProduceParams;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.ProduceOutcome;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceOutcome;
 
 import java.nio.ByteBuffer;
 import java.util.OptionalInt;

@@ -6,8 +6,8 @@ import dev.weir.record.RecordBatches;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
 import dev.weir.replica.ListOffsetsOutcome;
-import dev.weir.replica.core.IsolationLevel;
-import dev.weir.replica.core.OffsetQuery;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.fetch.OffsetQuery;
 import dev.weir.replica.shell.LocalPartition;
 
 import java.nio.ByteBuffer;

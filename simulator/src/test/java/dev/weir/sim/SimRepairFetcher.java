@@ -5,7 +5,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.log.error.LogException;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
-import dev.weir.replica.core.IsolationLevel;
+import dev.weir.replica.core.fetch.IsolationLevel;
 
 import java.nio.ByteBuffer;
 import java.util.HashMap;

@@ -3,10 +3,10 @@ package dev.weir.sim;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.ReplicaLinks;
-import dev.weir.replica.core.IsolationLevel;
-import dev.weir.replica.core.PushedBatches;
-import dev.weir.replica.core.ReplicaMessage;
-import dev.weir.replica.core.ReplicationLane;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.replication.PushedBatches;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
 
 import java.nio.ByteBuffer;
 import java.util.OptionalLong;

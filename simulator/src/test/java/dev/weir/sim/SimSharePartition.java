@@ -7,7 +7,7 @@ import dev.weir.broker.service.group.share.core.ScanQuery;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.epoch.LeaderEpochHistory.EpochEnd;
-import dev.weir.replica.core.LogTail;
+import dev.weir.replica.core.replication.LogTail;
 
 import org.jspecify.annotations.Nullable;
 

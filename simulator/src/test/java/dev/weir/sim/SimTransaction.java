@@ -6,7 +6,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.record.Compression;
 import dev.weir.record.Record;
 import dev.weir.record.RecordBatchBuilder;
-import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.transaction.ProducerIdentity;
 
 import org.jspecify.annotations.Nullable;
 

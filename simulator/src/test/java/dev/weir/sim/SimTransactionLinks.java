@@ -5,12 +5,12 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.ReplicaControllerChannel;
 import dev.weir.replica.ReplicaLinks;
-import dev.weir.replica.core.PushedBatches;
 import dev.weir.replica.core.ReplicaEffect;
-import dev.weir.replica.core.ReplicaMessage;
-import dev.weir.replica.core.ReplicationLane;
-import dev.weir.replica.core.TransactionMessage;
-import dev.weir.replica.core.TransactionalProducerIds;
+import dev.weir.replica.core.replication.PushedBatches;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
+import dev.weir.replica.core.transaction.TransactionMessage;
+import dev.weir.replica.core.transaction.TransactionalProducerIds;
 import dev.weir.replica.throttle.CatchUpThrottles;
 
 import java.nio.ByteBuffer;

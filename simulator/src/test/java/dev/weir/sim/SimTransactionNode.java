@@ -30,7 +30,7 @@ import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.Partition;
-import dev.weir.replica.core.TransactionMessage;
+import dev.weir.replica.core.transaction.TransactionMessage;
 import dev.weir.replica.shell.LocalPartition;
 
 import org.jspecify.annotations.Nullable;

@@ -6,9 +6,9 @@ import dev.weir.broker.service.group.core.CommittedOffset;
 import dev.weir.broker.service.group.core.GroupEffect;
 import dev.weir.broker.service.group.core.GroupEvent;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.ProduceOutcome;
-import dev.weir.replica.core.TransactionRejection;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceOutcome;
+import dev.weir.replica.core.transaction.TransactionRejection;
 
 import java.util.HashMap;
 import java.util.List;

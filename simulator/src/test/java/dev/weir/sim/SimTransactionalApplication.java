@@ -4,7 +4,7 @@ package dev.weir.sim;
 import dev.weir.broker.service.transaction.core.DecisionCause;
 import dev.weir.broker.service.transaction.core.TransactionEvent;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.transaction.ProducerIdentity;
 
 import org.jspecify.annotations.Nullable;
 

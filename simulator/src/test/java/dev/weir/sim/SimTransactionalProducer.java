@@ -6,7 +6,7 @@ import dev.weir.broker.service.transaction.core.ProducerConnection;
 import dev.weir.broker.service.transaction.core.TransactionEvent;
 import dev.weir.broker.service.transaction.core.TransactionResult;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.transaction.ProducerIdentity;
 
 import org.jspecify.annotations.Nullable;
 

@@ -18,7 +18,7 @@ import dev.weir.remote.store.ObjectStore;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
 import dev.weir.replica.TierStatus;
-import dev.weir.replica.core.IsolationLevel;
+import dev.weir.replica.core.fetch.IsolationLevel;
 import dev.weir.replica.shell.LocalPartition;
 
 import java.util.List;

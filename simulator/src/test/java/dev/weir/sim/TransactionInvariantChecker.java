@@ -12,8 +12,8 @@ import dev.weir.broker.service.transaction.wire.TransactionRecordCodec;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordReader;
-import dev.weir.replica.core.ProducerIdentity;
-import dev.weir.replica.core.TransactionMessage;
+import dev.weir.replica.core.transaction.ProducerIdentity;
+import dev.weir.replica.core.transaction.TransactionMessage;
 
 import org.jspecify.annotations.Nullable;
 

@@ -20,7 +20,7 @@ final class TransactionMutations {
                     inReplica(
                                     "an outcome ends the open transaction whatever its epoch",
                                     "X1 X2",
-                                    "ProducerParticipation",
+                                    "transaction/ProducerParticipation",
                                     "run.covers(producerId, openEpoch)",
                                     "isOpen()")
                             .withLikelySeed(2),
@@ -28,7 +28,7 @@ final class TransactionMutations {
                     inReplica(
                                     "a late batch is accepted after its transaction has ended",
                                     "H X8",
-                                    "ProducerParticipation",
+                                    "transaction/ProducerParticipation",
                                     "next.epoch() < minEpoch",
                                     "false")
                             .withLikelySeed(5),
@@ -52,7 +52,7 @@ final class TransactionMutations {
                     inReplica(
                                     "a batch of the next transaction is appended before the marker",
                                     "X8 P",
-                                    "ProducerParticipation",
+                                    "transaction/ProducerParticipation",
                                     "next.epoch() > minEpoch",
                                     "false")
                             .withLikelySeed(2),
@@ -224,7 +224,7 @@ final class TransactionMutations {
                     inReplica(
                                     "a new leader reports a last stable offset at once",
                                     "S",
-                                    "ReplicaStateSnapshot",
+                                    "status/ReplicaStateSnapshot",
                                     "&& areTransactionsRecovered",
                                     "&& true")
                             .withLikelySeed(79),
@@ -283,14 +283,14 @@ final class TransactionMutations {
                     inReplica(
                                     "a grant admits the writes of any transactional id",
                                     "P",
-                                    "ProducerParticipation",
+                                    "transaction/ProducerParticipation",
                                     "!grant.transactionalId().equals(next.transactionalId())",
                                     "false")
                             .withLikelySeed(2),
                     inReplica(
                                     "a grant outlives the last epoch of its producer id",
                                     "P",
-                                    "ProducerParticipation",
+                                    "transaction/ProducerParticipation",
                                     "!(isCurrentId && run.isCommitted()",
                                     "!(true && run.isCommitted()")
                             .withLikelySeed(5),

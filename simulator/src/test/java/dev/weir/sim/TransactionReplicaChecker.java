@@ -7,8 +7,8 @@ import dev.weir.log.ReadResult;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatches;
 import dev.weir.replica.ListOffsetsOutcome;
-import dev.weir.replica.core.IsolationLevel;
-import dev.weir.replica.core.OffsetQuery;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.fetch.OffsetQuery;
 import dev.weir.replica.shell.LocalPartition;
 
 import java.util.HashMap;

@@ -21,8 +21,8 @@ import dev.weir.broker.service.group.core.GroupMemoryBudget;
 import dev.weir.broker.service.group.core.NodeGroupMemory;
 import dev.weir.broker.service.remote.read.RemoteReadBudgets;
 import dev.weir.log.producer.ProducerStateBudget;
-import dev.weir.replica.core.ReplicationLane;
-import dev.weir.replica.core.TransactionalProducerIds;
+import dev.weir.replica.core.replication.ReplicationLane;
+import dev.weir.replica.core.transaction.TransactionalProducerIds;
 import dev.weir.time.Clock;
 
 import java.lang.management.ManagementFactory;

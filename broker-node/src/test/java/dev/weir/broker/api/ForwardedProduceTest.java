@@ -42,9 +42,9 @@ import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordReader;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.ProduceCondition;
-import dev.weir.replica.core.ProduceReceipt;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceCondition;
+import dev.weir.replica.core.produce.ProduceReceipt;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
 

@@ -12,7 +12,7 @@ import dev.weir.broker.foundation.limits.memory.TopicMemory;
 import dev.weir.broker.memory.MemoryLimits.Share;
 import dev.weir.broker.service.group.GroupCoordinator;
 import dev.weir.common.limits.ResourceOwner;
-import dev.weir.replica.core.ReplicationLane;
+import dev.weir.replica.core.replication.ReplicationLane;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -28,8 +28,8 @@ import dev.weir.common.limits.ResourceOwner;
 import dev.weir.log.segment.LogSlice;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.record.RecordBatch;
-import dev.weir.replica.core.IsolationLevel;
-import dev.weir.replica.core.OffsetQuery;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.fetch.OffsetQuery;
 import dev.weir.time.Clock;
 
 import io.grpc.Channel;

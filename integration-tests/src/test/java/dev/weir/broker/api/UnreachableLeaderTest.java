@@ -42,7 +42,7 @@ import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.replica.TransactionChannel;
-import dev.weir.replica.core.FlushActivity;
+import dev.weir.replica.core.status.FlushActivity;
 import dev.weir.testkit.Await;
 import dev.weir.time.Clock;
 

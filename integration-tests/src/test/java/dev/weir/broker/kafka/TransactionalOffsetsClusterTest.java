@@ -20,7 +20,7 @@ import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.kafka.protocol.KafkaApi;
-import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.transaction.ProducerIdentity;
 import dev.weir.testkit.FreePorts;
 import dev.weir.testkit.TcpProxy;
 

@@ -4,6 +4,10 @@ package dev.weir.replica.core;
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.RemoteLogState;
 import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.replica.core.partition.AlterIsrOutcome;
+import dev.weir.replica.core.partition.AssignedReplica;
+import dev.weir.replica.core.partition.PartitionAssignment;
+import dev.weir.replica.core.partition.PartitionConfig;
 
 import java.util.List;
 import java.util.Optional;

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.replica.core.fetch.FetchDecision;
+import dev.weir.replica.core.fetch.FetchTicket;
+import dev.weir.replica.core.fetch.IsolationLevel;
+
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.function.BiConsumer;

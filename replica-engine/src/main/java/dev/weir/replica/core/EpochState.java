@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.replica.core.partition.PartitionConfig;
+
 /// The role-specific replication state of a replica during one leader epoch: leader, follower or
 /// inactive. A new instance is created for each epoch, so no state carries over from an earlier
 /// one.

@@ -1,6 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicaOffsets;
+import dev.weir.replica.core.replication.ReplicationLane;
+import dev.weir.replica.core.replication.ReplicationSessionId;
+import dev.weir.replica.core.status.ReplicaProgress;
+
 import org.jspecify.annotations.Nullable;
 
 import java.util.OptionalLong;

@@ -2,6 +2,14 @@
 package dev.weir.replica.core;
 
 import dev.weir.common.IsrMember;
+import dev.weir.replica.core.partition.AssignedReplica;
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.replication.LogFingerprint;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicaOffsets;
+import dev.weir.replica.core.replication.ReplicationLane;
+import dev.weir.replica.core.replication.ReplicationSessionId;
+import dev.weir.replica.core.status.ReplicaProgress;
 
 import org.jspecify.annotations.Nullable;
 

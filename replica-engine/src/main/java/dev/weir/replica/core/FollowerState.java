@@ -2,6 +2,11 @@
 package dev.weir.replica.core;
 
 import dev.weir.common.RecoveredLeaderEpochs;
+import dev.weir.replica.core.partition.PartitionConfig;
+import dev.weir.replica.core.replication.LogFingerprint;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
+import dev.weir.replica.core.replication.ReplicationSessionId;
 
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.replica.core.partition.Durability;
+
 import java.util.Collection;
 import java.util.TreeSet;
 

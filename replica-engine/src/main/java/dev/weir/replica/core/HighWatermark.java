@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.replication.ReplicaOffsets;
+
 import java.util.List;
 
 /// Tracks a replica's high watermark: the offset below which every record is on all in-sync

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.replica.core.partition.PartitionConfig;
+import dev.weir.replica.core.replication.ReplicaMessage;
+
 /// The replication state of a replica that neither leads nor follows, because the partition has no
 /// leader or the replica is unassigned, offline or closed. Discards all incoming messages.
 ///

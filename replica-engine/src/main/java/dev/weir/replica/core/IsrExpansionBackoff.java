@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.replica.core.replication.ReplicationSessionId;
+
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;

@@ -2,6 +2,7 @@
 package dev.weir.replica.core;
 
 import dev.weir.common.IsrMember;
+import dev.weir.replica.core.partition.AlterIsrOutcome;
 
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.replica.core.produce.KeyHashes;
+import dev.weir.replica.core.produce.KeyWindowBudget;
+
 import java.util.Arrays;
 import java.util.OptionalLong;
 

@@ -45,7 +45,7 @@ sealed interface LogDivergenceResult {
     }
 
     /// Returns the result for a follower that has other records in an epoch of the leader's log;
-    /// see [LogFingerprint]. The follower removes the whole epoch, as if the leader lacked it.
+    /// see `LogFingerprint`. The follower removes the whole epoch, as if the leader lacked it.
     static LogDivergenceResult atStartOf(int epoch, ReplicaLogView log, long logEnd) {
         var previous = log.epochs().endOffsetFor(epoch - 1, logEnd).orElseThrow();
         return new Diverged(previous.leaderEpoch(), previous.endOffset());

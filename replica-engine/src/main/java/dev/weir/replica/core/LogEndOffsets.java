@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.replica.core.partition.Durability;
+
 /// Tracks how far a replica's log is flushed (`durable`), written (`appended`) and reserved for
 /// appends in progress (`assigned`). All three offsets are exclusive.
 ///

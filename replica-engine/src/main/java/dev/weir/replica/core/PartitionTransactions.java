@@ -2,6 +2,13 @@
 package dev.weir.replica.core;
 
 import dev.weir.log.producer.ProducerOwner;
+import dev.weir.replica.core.produce.ProduceOutcome;
+import dev.weir.replica.core.transaction.BlockingTransaction;
+import dev.weir.replica.core.transaction.OutcomeRun;
+import dev.weir.replica.core.transaction.ProducerIdentity;
+import dev.weir.replica.core.transaction.TransactionMessage;
+import dev.weir.replica.core.transaction.TransactionParticipant;
+import dev.weir.replica.core.transaction.TransactionRejection;
 
 import org.jspecify.annotations.Nullable;
 

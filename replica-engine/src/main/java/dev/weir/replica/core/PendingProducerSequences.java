@@ -3,6 +3,8 @@ package dev.weir.replica.core;
 
 import dev.weir.log.producer.ProducerOwner;
 import dev.weir.log.producer.SequenceCheck;
+import dev.weir.replica.core.produce.BatchSummary;
+import dev.weir.replica.core.produce.ProducerStateView;
 
 import java.util.ArrayList;
 import java.util.HashMap;

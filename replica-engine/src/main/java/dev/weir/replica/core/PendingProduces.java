@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.BatchSummary;
+import dev.weir.replica.core.produce.ProduceOutcome;
+import dev.weir.replica.core.produce.ProduceReceipt;
+import dev.weir.replica.core.produce.ProduceTicket;
+
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-import dev.weir.replica.core.ProduceOutcome.Conflict;
+import dev.weir.replica.core.produce.KeyHashes;
+import dev.weir.replica.core.produce.ProduceCondition;
+import dev.weir.replica.core.produce.ProduceOutcome;
+import dev.weir.replica.core.produce.ProduceOutcome.Conflict;
 
 import org.jspecify.annotations.Nullable;
 

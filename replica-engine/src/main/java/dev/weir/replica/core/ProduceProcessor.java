@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceOutcome;
+import dev.weir.replica.core.produce.ProduceReceipt;
+import dev.weir.replica.core.produce.ProduceTicket;
+import dev.weir.replica.core.replication.ReplicaOffsets;
+
 import java.util.List;
 import java.util.function.Function;
 

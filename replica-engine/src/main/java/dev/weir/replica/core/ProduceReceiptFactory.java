@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceReceipt;
+import dev.weir.replica.core.replication.ReplicaOffsets;
+
 import java.util.ArrayList;
 import java.util.List;
 

@@ -2,6 +2,8 @@
 package dev.weir.replica.core;
 
 import dev.weir.log.producer.SequenceCheck;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceOutcome;
 
 /// Decides whether a produced batch is appended, treated as a duplicate or rejected, based on the
 /// ISR size and the producer's sequence number.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.replica.core.replication.ReplicaMessage;
+
 /// Decides whether a lagging follower of a compacted partition must copy the whole log again
 /// instead of continuing from its own log end offset.
 ///

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.replica.core.partition.PartitionConfig;
+import dev.weir.replica.core.replication.ReplicaMessage;
+
 /// The state of an elected replica whose log must restart at the end of the remote log before it
 /// can lead; see [RemoteLogPolicy]. It serves no request meanwhile. The reset needs only the
 /// metadata, and so does not wait for remote storage.

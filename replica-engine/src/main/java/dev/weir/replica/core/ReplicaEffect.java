@@ -3,6 +3,16 @@ package dev.weir.replica.core;
 
 import dev.weir.common.IsrMember;
 import dev.weir.common.RemoteLogState;
+import dev.weir.replica.core.fetch.FetchDecision;
+import dev.weir.replica.core.fetch.FetchTicket;
+import dev.weir.replica.core.produce.ProduceOutcome;
+import dev.weir.replica.core.produce.ProduceTicket;
+import dev.weir.replica.core.replication.PushedBatches;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
+import dev.weir.replica.core.replication.ReplicationSessionId;
+import dev.weir.replica.core.transaction.ProducerIdentity;
+import dev.weir.replica.core.transaction.TransactionMessage;
 
 import java.util.List;
 import java.util.SortedSet;
@@ -17,7 +27,7 @@ public sealed interface ReplicaEffect {
     /// @param baseOffset the offset to assign to the first record
     /// @param leaderEpoch the leader epoch to write into the batch
     /// @param logAppendTimeMs the timestamp to write into the batch, or
-    ///   [ProduceReceipt#NO_TIMESTAMP]
+    ///   `ProduceReceipt.NO_TIMESTAMP`
     record Append(ProduceTicket ticket, long baseOffset, int leaderEpoch, long logAppendTimeMs)
             implements ReplicaEffect {}
 
@@ -80,7 +90,7 @@ public sealed interface ReplicaEffect {
     /// Stops pushing to a follower.
     record StopPush(int follower) implements ReplicaEffect {}
 
-    /// Reads this log's [LogFingerprint] for the last epoch and the end offset of `open`, and
+    /// Reads this log's `LogFingerprint` for the last epoch and the end offset of `open`, and
     /// delivers it as a [ReplicaEvent.FingerprintRead]. A failed read needs no event, because the
     /// follower repeats its request.
     ///

@@ -1,6 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.replica.core.fetch.FetchTicket;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.partition.AlterIsrOutcome;
+import dev.weir.replica.core.partition.PartitionAssignment;
+import dev.weir.replica.core.partition.PartitionConfig;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.BatchSummary;
+import dev.weir.replica.core.produce.KeyHashes;
+import dev.weir.replica.core.produce.ProduceCondition;
+import dev.weir.replica.core.produce.ProduceOutcome;
+import dev.weir.replica.core.produce.ProduceTicket;
+import dev.weir.replica.core.replication.LogFingerprint;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
+import dev.weir.replica.core.replication.ReplicationSessionId;
+import dev.weir.replica.core.transaction.TransactionMessage;
+
 import org.jspecify.annotations.Nullable;
 
 import java.util.OptionalInt;
@@ -135,7 +152,7 @@ public sealed interface ReplicaEvent {
     /// A delayed fetch was cancelled. Has no effect if the fetch has already completed.
     record UnparkFetch(FetchTicket ticket) implements ReplicaEvent {}
 
-    /// A timer tick, delivered about every 50 ms while [ReplicaStateSnapshot#wantsTicks] is `true`.
+    /// A timer tick, delivered about every 50 ms while `ReplicaStateSnapshot.wantsTicks` is `true`.
     ///
     /// @param timeoutExtensionMs see [dev.weir.replica.Clocks#timeoutExtensionMs]
     record Tick(long timeoutExtensionMs) implements ReplicaEvent {
@@ -148,7 +165,7 @@ public sealed interface ReplicaEvent {
 
     /// The log or its directory failed, or an invariant was violated.
     ///
-    /// @param readable see [ReplicaRole.Offline]
+    /// @param readable see `ReplicaRole.Offline`
     record Failed(String reason, boolean readable) implements ReplicaEvent {}
 
     /// Shutdown has started. New produce requests are rejected, but pending ones may still

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.replica.core.fetch.FetchDecision;
+import dev.weir.replica.core.produce.ProduceOutcome;
+import dev.weir.replica.core.produce.ProduceReceipt;
+
 /// Checks the invariants of a [ReplicaStateMachine] after each event, before any resulting append,
 /// message or response is carried out. A violation stops the replica, so that a bug cannot
 /// acknowledge, serve or overwrite records.

@@ -5,6 +5,9 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.OpenTransaction;
+import dev.weir.replica.core.produce.KeyWindowBudget;
+import dev.weir.replica.core.produce.ProducerStateView;
+import dev.weir.replica.core.replication.LogResetPoint;
 
 import java.util.List;
 import java.util.OptionalLong;

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
+import dev.weir.replica.core.replication.ReplicationSessionId;
+
 /// Static helpers that discard or reject the replication messages that a replica cannot process.
 final class ReplicaMessageRejector {
 

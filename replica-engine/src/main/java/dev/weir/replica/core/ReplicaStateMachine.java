@@ -2,6 +2,22 @@
 package dev.weir.replica.core;
 
 import dev.weir.common.RecoveredLeaderEpochs;
+import dev.weir.replica.core.fetch.FetchDecision;
+import dev.weir.replica.core.fetch.FetchTicket;
+import dev.weir.replica.core.partition.NotLeaderHint;
+import dev.weir.replica.core.partition.PartitionAssignment;
+import dev.weir.replica.core.partition.ReplicaIdentity;
+import dev.weir.replica.core.partition.ReplicaLimits;
+import dev.weir.replica.core.partition.ReplicaRole;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceOutcome;
+import dev.weir.replica.core.produce.ProduceTicket;
+import dev.weir.replica.core.replication.PushedBatches;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationSessionId;
+import dev.weir.replica.core.status.ReplicaDiagnostics;
+import dev.weir.replica.core.status.ReplicaStateSnapshot;
+import dev.weir.replica.core.transaction.TransactionMessage;
 
 import org.jspecify.annotations.Nullable;
 

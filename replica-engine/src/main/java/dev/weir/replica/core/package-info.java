@@ -4,8 +4,9 @@
 ///
 /// [dev.weir.replica.core.ReplicaStateMachine] owns the state. Its caller (an implementation of
 /// [dev.weir.replica.Partition], or the simulator) passes it one `ReplicaEvent` at a time and
-/// executes the `ReplicaEffect`s that it returns. This package must not use I/O, clocks, threads,
-/// locks, random numbers, buffer contents or wire formats.
+/// executes the `ReplicaEffect`s that it returns. The parts of the state machine are private to
+/// this package, and the subpackages hold the values that it exchanges with its callers. None of
+/// them may use I/O, clocks, threads, locks, random numbers, buffer contents or wire formats.
 @NullMarked
 package dev.weir.replica.core;
 

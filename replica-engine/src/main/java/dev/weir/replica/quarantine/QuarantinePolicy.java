@@ -2,7 +2,7 @@
 package dev.weir.replica.quarantine;
 
 import dev.weir.log.error.LogException;
-import dev.weir.replica.core.PartitionAssignment;
+import dev.weir.replica.core.partition.PartitionAssignment;
 
 import java.util.HashSet;
 import java.util.Set;

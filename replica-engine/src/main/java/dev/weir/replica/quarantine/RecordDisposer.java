@@ -11,7 +11,7 @@ import dev.weir.log.quarantine.QuarantineEntry;
 import dev.weir.log.quarantine.QuarantineEntry.Reason;
 import dev.weir.log.quarantine.ReplacedLog;
 import dev.weir.log.salvage.LogRebuilder;
-import dev.weir.replica.core.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicaMessage;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,7 +47,7 @@ public final class RecordDisposer {
     /// If the records may have been committed, compaction may have removed earlier ones in their
     /// favor, which the leader still serves. A compacted log must then be copied again.
     ///
-    /// @param reopenedEpoch see [dev.weir.replica.core.PartitionAssignment#reopenedEpoch]
+    /// @param reopenedEpoch see [dev.weir.replica.core.partition.PartitionAssignment#reopenedEpoch]
     /// @return the new log end offset; see [PartitionLog#truncateTo]
     public static long truncate(
             PartitionLog log,

@@ -2,8 +2,8 @@
 package dev.weir.replica.quarantine;
 
 import dev.weir.log.recovery.RecoveryMode;
-import dev.weir.replica.core.Durability;
-import dev.weir.replica.core.PartitionAssignment;
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.partition.PartitionAssignment;
 
 /// Decides whether the only replica of a partition must stay offline until an operator runs `weir
 /// topic salvage`, because the replica may have lost acknowledged records. If it stayed online, new

@@ -3,7 +3,7 @@ package dev.weir.replica.shell;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.error.LogException;
-import dev.weir.replica.core.ProduceOutcome;
+import dev.weir.replica.core.produce.ProduceOutcome;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -3,8 +3,8 @@ package dev.weir.replica.shell;
 
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordKeyReader;
-import dev.weir.replica.core.KeyHashes;
-import dev.weir.replica.core.KeyWindowBudget;
+import dev.weir.replica.core.produce.KeyHashes;
+import dev.weir.replica.core.produce.KeyWindowBudget;
 
 import org.jspecify.annotations.Nullable;
 

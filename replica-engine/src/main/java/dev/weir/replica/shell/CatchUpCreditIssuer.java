@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
-import dev.weir.replica.core.CatchUpPriority;
-import dev.weir.replica.core.CatchUpRateLimiter;
 import dev.weir.replica.core.ReplicaEffect;
-import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicaStateMachine;
-import dev.weir.replica.core.ReplicationLane;
+import dev.weir.replica.core.replication.CatchUpPriority;
+import dev.weir.replica.core.replication.CatchUpRateLimiter;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
 import dev.weir.replica.throttle.CatchUpThrottle;
 
 import org.jspecify.annotations.Nullable;

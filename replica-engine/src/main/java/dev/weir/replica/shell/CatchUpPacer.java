@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
-import dev.weir.replica.core.CatchUpPriority;
-import dev.weir.replica.core.ReplicaMessage;
+import dev.weir.replica.core.replication.CatchUpPriority;
+import dev.weir.replica.core.replication.ReplicaMessage;
 import dev.weir.replica.throttle.CatchUpThrottle;
 
 import org.jspecify.annotations.Nullable;

@@ -4,8 +4,8 @@ package dev.weir.replica.shell;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.core.ReplicaEffect;
-import dev.weir.replica.core.ReplicaMessage;
-import dev.weir.replica.core.ReplicaStateSnapshot;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.status.ReplicaStateSnapshot;
 
 import org.jspecify.annotations.Nullable;
 

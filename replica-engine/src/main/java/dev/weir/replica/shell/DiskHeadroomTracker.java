@@ -4,11 +4,11 @@ package dev.weir.replica.shell;
 import dev.weir.log.DiskHeadroom;
 import dev.weir.log.LogConfig;
 import dev.weir.log.disk.WritePriority;
-import dev.weir.replica.core.AssignedReplica;
-import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.core.ReplicaEffect;
 import dev.weir.replica.core.ReplicaEvent;
-import dev.weir.replica.core.ReplicaMessage;
+import dev.weir.replica.core.partition.AssignedReplica;
+import dev.weir.replica.core.partition.PartitionAssignment;
+import dev.weir.replica.core.replication.ReplicaMessage;
 
 import org.jspecify.annotations.Nullable;
 

@@ -5,11 +5,11 @@ import dev.weir.log.PartitionLog;
 import dev.weir.log.ReadResult;
 import dev.weir.log.error.LogException;
 import dev.weir.log.segment.LogSlice;
-import dev.weir.replica.core.CatchUpPriority;
-import dev.weir.replica.core.PushedBatches;
 import dev.weir.replica.core.ReplicaEffect;
-import dev.weir.replica.core.ReplicaMessage;
-import dev.weir.replica.core.ReplicaStateSnapshot;
+import dev.weir.replica.core.replication.CatchUpPriority;
+import dev.weir.replica.core.replication.PushedBatches;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.status.ReplicaStateSnapshot;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

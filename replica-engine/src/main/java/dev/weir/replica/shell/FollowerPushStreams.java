@@ -2,11 +2,11 @@
 package dev.weir.replica.shell;
 
 import dev.weir.log.PartitionLog;
-import dev.weir.replica.core.CatchUpPriority;
 import dev.weir.replica.core.ReplicaEffect;
-import dev.weir.replica.core.ReplicaMessage;
-import dev.weir.replica.core.ReplicaStateSnapshot;
-import dev.weir.replica.core.ReplicationLane;
+import dev.weir.replica.core.replication.CatchUpPriority;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
+import dev.weir.replica.core.status.ReplicaStateSnapshot;
 
 import org.jspecify.annotations.Nullable;
 

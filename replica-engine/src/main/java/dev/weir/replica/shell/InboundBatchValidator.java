@@ -3,7 +3,7 @@ package dev.weir.replica.shell;
 
 import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
-import dev.weir.replica.core.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicaMessage;
 
 /// Validates the batches that a follower receives from its leader, on the receiving thread. Checks
 /// each batch's header and CRC, and that offsets and leader epochs are in order. Individual records

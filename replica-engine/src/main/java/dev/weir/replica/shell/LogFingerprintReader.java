@@ -5,9 +5,9 @@ import dev.weir.log.PartitionLog;
 import dev.weir.log.ReadResult;
 import dev.weir.log.error.LogException;
 import dev.weir.record.RecordBatch;
-import dev.weir.replica.core.LogFingerprint;
 import dev.weir.replica.core.ReplicaEffect;
 import dev.weir.replica.core.ReplicaEvent;
+import dev.weir.replica.core.replication.LogFingerprint;
 
 import java.nio.ByteBuffer;
 import java.util.concurrent.RejectedExecutionException;

@@ -2,7 +2,7 @@
 package dev.weir.replica.shell;
 
 import dev.weir.log.PartitionLog;
-import dev.weir.replica.core.ReplicaStateSnapshot;
+import dev.weir.replica.core.status.ReplicaStateSnapshot;
 
 /// Detects that the metadata has lost a partition's uploads, as it can in a quorum recovery (ADR
 /// 0066). The uploaded records would then seem to have expired, and consumers would skip them.

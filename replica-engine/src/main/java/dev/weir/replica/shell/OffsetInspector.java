@@ -9,7 +9,7 @@ import dev.weir.record.CorruptBatchException;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordFormatException;
 import dev.weir.record.RecordReader;
-import dev.weir.replica.core.OffsetInspection;
+import dev.weir.replica.core.fetch.OffsetInspection;
 
 import java.util.List;
 import java.util.function.Supplier;

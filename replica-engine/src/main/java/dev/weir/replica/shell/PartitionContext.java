@@ -5,8 +5,8 @@ import dev.weir.log.error.LogException;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.FlushScheduler;
 import dev.weir.replica.PartitionDependencies;
-import dev.weir.replica.core.ReplicaIdentity;
-import dev.weir.replica.core.ReplicaLimits;
+import dev.weir.replica.core.partition.ReplicaIdentity;
+import dev.weir.replica.core.partition.ReplicaLimits;
 
 import java.util.function.Consumer;
 

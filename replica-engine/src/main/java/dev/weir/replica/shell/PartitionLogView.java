@@ -8,10 +8,10 @@ import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.OpenTransaction;
 import dev.weir.log.producer.SequenceCheck;
 import dev.weir.replica.KeyHashMemory;
-import dev.weir.replica.core.KeyWindowBudget;
-import dev.weir.replica.core.LogResetPoint;
 import dev.weir.replica.core.ReplicaEvent;
 import dev.weir.replica.core.ReplicaLogView;
+import dev.weir.replica.core.produce.KeyWindowBudget;
+import dev.weir.replica.core.replication.LogResetPoint;
 
 import java.nio.ByteBuffer;
 import java.util.List;

@@ -6,8 +6,8 @@ import dev.weir.log.LogConfig;
 import dev.weir.log.LogStartCheckpoint;
 import dev.weir.log.ReadResult;
 import dev.weir.log.producer.ActiveProducer;
-import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.replica.core.ReplicaEvent;
+import dev.weir.replica.core.status.ReplicaDiagnostics;
 
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -56,7 +56,7 @@ sealed interface PartitionMailboxMessage {
     record CompactionSlot() implements PartitionMailboxMessage {}
 
     /// Delays an offset lookup for a pending flush; see
-    /// [dev.weir.replica.core.LookupsAwaitingFlush].
+    /// [dev.weir.replica.core.status.LookupsAwaitingFlush].
     ///
     /// @param endOffset the log end offset when the lookup arrived
     /// @param lookup runs exactly once, in a turn

@@ -18,11 +18,11 @@ import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.RemoteReader;
 import dev.weir.replica.ReplicaLinks;
-import dev.weir.replica.core.FetchDecision;
-import dev.weir.replica.core.IsolationLevel;
-import dev.weir.replica.core.OffsetQuery;
-import dev.weir.replica.core.ReplicaRole;
-import dev.weir.replica.core.ReplicaStateSnapshot;
+import dev.weir.replica.core.fetch.FetchDecision;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.fetch.OffsetQuery;
+import dev.weir.replica.core.partition.ReplicaRole;
+import dev.weir.replica.core.status.ReplicaStateSnapshot;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -5,7 +5,7 @@ import dev.weir.replica.FetchListener;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
 import dev.weir.replica.PendingFetch;
-import dev.weir.replica.core.FetchTicket;
+import dev.weir.replica.core.fetch.FetchTicket;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

@@ -8,11 +8,11 @@ import dev.weir.record.TimestampType;
 import dev.weir.replica.KeyHashMemory;
 import dev.weir.replica.ProduceListener;
 import dev.weir.replica.ProduceParams;
-import dev.weir.replica.core.KeyHashes;
-import dev.weir.replica.core.ProduceOutcome;
-import dev.weir.replica.core.ProduceReceipt;
-import dev.weir.replica.core.ProduceTicket;
 import dev.weir.replica.core.ReplicaEffect;
+import dev.weir.replica.core.produce.KeyHashes;
+import dev.weir.replica.core.produce.ProduceOutcome;
+import dev.weir.replica.core.produce.ProduceReceipt;
+import dev.weir.replica.core.produce.ProduceTicket;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

@@ -6,8 +6,8 @@ import dev.weir.common.limits.ResourceOwner;
 import dev.weir.log.producer.AbortedTransaction;
 import dev.weir.record.RecordBatch;
 import dev.weir.replica.RemoteReader;
-import dev.weir.replica.core.OffsetInspection;
-import dev.weir.replica.core.ReplicaStateSnapshot;
+import dev.weir.replica.core.fetch.OffsetInspection;
+import dev.weir.replica.core.status.ReplicaStateSnapshot;
 
 import java.util.List;
 import java.util.Optional;

@@ -7,8 +7,8 @@ import dev.weir.log.segment.LogSlice;
 import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
 import dev.weir.replica.ReplicaLinks;
-import dev.weir.replica.core.IsolationLevel;
-import dev.weir.replica.core.ReplicaStateSnapshot;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.status.ReplicaStateSnapshot;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;

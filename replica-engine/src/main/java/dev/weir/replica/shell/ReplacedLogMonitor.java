@@ -4,9 +4,9 @@ package dev.weir.replica.shell;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.error.LogException;
 import dev.weir.log.quarantine.ReplacedLog;
-import dev.weir.replica.core.ReplicaRole;
 import dev.weir.replica.core.ReplicaStateMachine;
-import dev.weir.replica.core.ReplicaStateSnapshot;
+import dev.weir.replica.core.partition.ReplicaRole;
+import dev.weir.replica.core.status.ReplicaStateSnapshot;
 import dev.weir.replica.quarantine.RecordDisposer;
 
 import java.util.ArrayList;

@@ -5,7 +5,7 @@ import dev.weir.log.LogStartCheckpoint;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.error.LogException;
 import dev.weir.log.retention.RetentionScope;
-import dev.weir.replica.core.ReplicaStateSnapshot;
+import dev.weir.replica.core.status.ReplicaStateSnapshot;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

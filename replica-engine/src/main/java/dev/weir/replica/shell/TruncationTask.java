@@ -7,7 +7,7 @@ import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.error.LogException;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.replica.core.ReplicaEvent;
-import dev.weir.replica.core.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicaMessage;
 import dev.weir.replica.quarantine.RecordDisposer;
 
 import org.jspecify.annotations.Nullable;

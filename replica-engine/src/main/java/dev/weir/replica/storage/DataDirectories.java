@@ -9,7 +9,7 @@ import dev.weir.log.error.LogException;
 import dev.weir.log.journal.Journal;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.replica.clock.ClockMonitor;
-import dev.weir.replica.core.FlushActivity;
+import dev.weir.replica.core.status.FlushActivity;
 import dev.weir.replica.shell.LocalPartition;
 
 import org.slf4j.Logger;

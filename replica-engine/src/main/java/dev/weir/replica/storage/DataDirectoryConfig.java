@@ -2,7 +2,7 @@
 package dev.weir.replica.storage;
 
 import dev.weir.log.LogDirectoryConfig;
-import dev.weir.replica.core.ReplicaLimits;
+import dev.weir.replica.core.partition.ReplicaLimits;
 import dev.weir.replica.shell.PartitionContext;
 
 import java.nio.file.Path;

@@ -12,7 +12,7 @@ import dev.weir.mailbox.TurnBatch;
 import dev.weir.replica.Partition;
 import dev.weir.replica.PartitionStatus.Fault;
 import dev.weir.replica.ReplicaSalvage;
-import dev.weir.replica.core.PartitionAssignment;
+import dev.weir.replica.core.partition.PartitionAssignment;
 import dev.weir.replica.quarantine.QuarantinePolicy;
 import dev.weir.replica.quarantine.RecordDisposer;
 import dev.weir.replica.shell.LocalPartition;

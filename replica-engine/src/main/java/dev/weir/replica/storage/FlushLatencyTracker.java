@@ -3,7 +3,7 @@ package dev.weir.replica.storage;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
-import dev.weir.replica.core.FlushActivity;
+import dev.weir.replica.core.status.FlushActivity;
 import dev.weir.time.Clock;
 
 import java.util.ArrayDeque;

@@ -4,7 +4,7 @@ package dev.weir.replica.storage;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.error.LogException;
-import dev.weir.replica.core.PartitionAssignment;
+import dev.weir.replica.core.partition.PartitionAssignment;
 
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;

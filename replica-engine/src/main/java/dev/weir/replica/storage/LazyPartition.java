@@ -16,11 +16,11 @@ import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.PendingFetch;
 import dev.weir.replica.ProduceListener;
 import dev.weir.replica.ProduceParams;
-import dev.weir.replica.core.LogTail;
-import dev.weir.replica.core.OffsetInspection;
-import dev.weir.replica.core.OffsetQuery;
-import dev.weir.replica.core.ReplicaDiagnostics;
-import dev.weir.replica.core.TransactionMessage;
+import dev.weir.replica.core.fetch.OffsetInspection;
+import dev.weir.replica.core.fetch.OffsetQuery;
+import dev.weir.replica.core.replication.LogTail;
+import dev.weir.replica.core.status.ReplicaDiagnostics;
+import dev.weir.replica.core.transaction.TransactionMessage;
 import dev.weir.replica.shell.LocalPartition;
 
 import org.jspecify.annotations.Nullable;

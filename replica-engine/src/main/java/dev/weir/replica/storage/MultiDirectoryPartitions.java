@@ -6,7 +6,7 @@ import dev.weir.log.DiskAdmission;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.replica.Partition;
 import dev.weir.replica.ReplicaSalvage;
-import dev.weir.replica.core.PartitionAssignment;
+import dev.weir.replica.core.partition.PartitionAssignment;
 
 import java.util.ArrayList;
 import java.util.Collection;

@@ -6,7 +6,7 @@ import dev.weir.log.LogDirectory;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.error.LogException;
 import dev.weir.log.recovery.RecoveryMode;
-import dev.weir.replica.core.PartitionAssignment;
+import dev.weir.replica.core.partition.PartitionAssignment;
 import dev.weir.replica.quarantine.QuarantinePolicy;
 import dev.weir.replica.quarantine.RecordDisposer;
 import dev.weir.replica.quarantine.SoleReplicaLossPolicy;

@@ -4,9 +4,9 @@ package dev.weir.replica.storage;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.recovery.RecoveryMode;
-import dev.weir.replica.core.Durability;
-import dev.weir.replica.core.PartitionAssignment;
-import dev.weir.replica.core.PartitionConfig;
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.partition.PartitionAssignment;
+import dev.weir.replica.core.partition.PartitionConfig;
 
 import java.util.Optional;
 import java.util.stream.Stream;

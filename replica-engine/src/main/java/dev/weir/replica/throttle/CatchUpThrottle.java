@@ -3,8 +3,8 @@ package dev.weir.replica.throttle;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
-import dev.weir.replica.core.CatchUpPriority;
-import dev.weir.replica.core.CatchUpRateLimiter;
+import dev.weir.replica.core.replication.CatchUpPriority;
+import dev.weir.replica.core.replication.CatchUpRateLimiter;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
 

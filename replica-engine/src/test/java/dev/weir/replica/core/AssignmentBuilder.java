@@ -3,6 +3,8 @@ package dev.weir.replica.core;
 
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.RemoteLogState;
+import dev.weir.replica.core.partition.AssignedReplica;
+import dev.weir.replica.core.partition.PartitionAssignment;
 
 import java.util.List;
 

@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
-import dev.weir.replica.core.CatchUpRateLimiter.Account;
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.replication.CatchUpPriority;
+import dev.weir.replica.core.replication.CatchUpRateLimiter;
+import dev.weir.replica.core.replication.CatchUpRateLimiter.Account;
 
 import org.junit.jupiter.api.Test;
 

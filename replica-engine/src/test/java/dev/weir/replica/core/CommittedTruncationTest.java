@@ -13,6 +13,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.common.RecoveredLeaderEpochs;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.epoch.LeaderEpochHistory.Entry;
+import dev.weir.replica.core.partition.AssignedReplica;
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.partition.PartitionAssignment;
+import dev.weir.replica.core.partition.ReplicaLimits;
+import dev.weir.replica.core.replication.PushedBatches;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationSessionId;
 
 import org.junit.jupiter.api.Test;
 

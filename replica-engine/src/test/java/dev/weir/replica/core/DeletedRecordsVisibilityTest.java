@@ -13,6 +13,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.DeletionBoundary;
 import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.replica.core.fetch.FetchDecision;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.partition.PartitionAssignment;
+import dev.weir.replica.core.partition.PartitionConfig;
+import dev.weir.replica.core.partition.ReplicaLimits;
+import dev.weir.replica.core.produce.Acks;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -7,6 +7,8 @@ import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.OpenTransaction;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.producer.SequenceCheck;
+import dev.weir.replica.core.produce.KeyWindowBudget;
+import dev.weir.replica.core.replication.LogResetPoint;
 
 import java.nio.ByteBuffer;
 import java.util.List;

@@ -9,6 +9,17 @@ import static dev.weir.replica.core.ReplicaHarness.session;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.replica.core.fetch.FetchDecision;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.partition.NotLeaderHint;
+import dev.weir.replica.core.partition.ReplicaLimits;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.replication.PushedBatches;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
+import dev.weir.replica.core.replication.ReplicationSessionId;
+
 import org.junit.jupiter.api.Test;
 
 import java.util.List;

@@ -13,6 +13,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.epoch.LeaderEpochHistory.Entry;
+import dev.weir.replica.core.partition.AlterIsrOutcome;
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.partition.NotLeaderHint;
+import dev.weir.replica.core.partition.PartitionAssignment;
+import dev.weir.replica.core.partition.ReplicaLimits;
+import dev.weir.replica.core.partition.ReplicaRole;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceOutcome;
+import dev.weir.replica.core.replication.LogFingerprint;
+import dev.weir.replica.core.replication.PushedBatches;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
+import dev.weir.replica.core.replication.ReplicationSessionId;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

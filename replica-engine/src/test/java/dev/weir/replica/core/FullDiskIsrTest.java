@@ -11,6 +11,13 @@ import static dev.weir.replica.core.ReplicaHarness.session;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.replica.core.partition.AssignedReplica;
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceOutcome;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
+
 import org.junit.jupiter.api.Test;
 
 import java.util.List;

@@ -6,6 +6,10 @@ import static dev.weir.replica.core.ReplicaHarness.sequenced;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceOutcome;
+
 import org.junit.jupiter.api.Test;
 
 import java.util.concurrent.TimeUnit;

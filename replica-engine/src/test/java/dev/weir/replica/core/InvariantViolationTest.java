@@ -10,6 +10,16 @@ import static dev.weir.replica.core.ReplicaHarness.plain;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
+import dev.weir.replica.core.fetch.FetchDecision;
+import dev.weir.replica.core.partition.PartitionConfig;
+import dev.weir.replica.core.partition.ReplicaLimits;
+import dev.weir.replica.core.partition.ReplicaRole;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceOutcome;
+import dev.weir.replica.core.replication.PushedBatches;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationSessionId;
+
 import org.junit.jupiter.api.Test;
 
 import java.util.List;

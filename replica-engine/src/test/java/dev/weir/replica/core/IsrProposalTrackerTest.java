@@ -12,6 +12,13 @@ import static dev.weir.replica.core.ReplicaHarness.plain;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.IsrMember;
+import dev.weir.replica.core.partition.AlterIsrOutcome;
+import dev.weir.replica.core.partition.AssignedReplica;
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.partition.PartitionAssignment;
+import dev.weir.replica.core.partition.ReplicaLimits;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.replication.ReplicationLane;
 
 import org.junit.jupiter.api.Test;
 

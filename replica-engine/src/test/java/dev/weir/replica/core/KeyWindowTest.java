@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.replica.KeyHashMemory;
+import dev.weir.replica.core.produce.KeyHashes;
+import dev.weir.replica.core.produce.KeyWindowBudget;
 
 import org.junit.jupiter.api.Test;
 

@@ -10,6 +10,13 @@ import static dev.weir.replica.core.ReplicaHarness.plain;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.replica.core.fetch.FetchDecision;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.partition.NotLeaderHint;
+import dev.weir.replica.core.partition.PartitionConfig;
+import dev.weir.replica.core.partition.ReplicaLimits;
+import dev.weir.replica.core.produce.Acks;
+
 import org.junit.jupiter.api.Test;
 
 import java.util.List;

@@ -10,6 +10,11 @@ import static dev.weir.replica.core.ReplicaHarness.plain;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.partition.PartitionConfig;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.status.LookupsAwaitingFlush;
+
 import org.junit.jupiter.api.Test;
 
 import java.util.List;

@@ -4,6 +4,17 @@ package dev.weir.replica.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.log.producer.OpenTransaction;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.partition.NotLeaderHint;
+import dev.weir.replica.core.partition.PartitionConfig;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceOutcome;
+import dev.weir.replica.core.transaction.BlockingTransaction;
+import dev.weir.replica.core.transaction.OutcomeRun;
+import dev.weir.replica.core.transaction.TransactionMessage;
+import dev.weir.replica.core.transaction.TransactionRejection;
+import dev.weir.replica.core.transaction.TransactionalProducerIds;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -10,8 +10,15 @@ import static dev.weir.replica.core.ReplicaHarness.sequenced;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.replica.core.ProduceOutcome.Conflict;
-import dev.weir.replica.core.ProduceOutcome.Conflict.Cause;
+import dev.weir.replica.core.partition.PartitionConfig;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.BatchSummary;
+import dev.weir.replica.core.produce.KeyHashes;
+import dev.weir.replica.core.produce.KeyWindowBudget;
+import dev.weir.replica.core.produce.ProduceCondition;
+import dev.weir.replica.core.produce.ProduceOutcome;
+import dev.weir.replica.core.produce.ProduceOutcome.Conflict;
+import dev.weir.replica.core.produce.ProduceOutcome.Conflict.Cause;
 
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;

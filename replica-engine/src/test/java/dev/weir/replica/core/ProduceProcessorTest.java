@@ -8,6 +8,12 @@ import static dev.weir.replica.core.ReplicaHarness.sequenced;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.partition.PartitionConfig;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceOutcome;
+import dev.weir.replica.core.produce.ProduceReceipt;
+
 import org.junit.jupiter.api.Test;
 
 import java.util.OptionalLong;

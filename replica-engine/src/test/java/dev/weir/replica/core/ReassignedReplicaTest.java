@@ -9,6 +9,11 @@ import static dev.weir.replica.core.ReplicaHarness.plain;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.partition.PartitionAssignment;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.replication.ReplicationLane;
+
 import org.junit.jupiter.api.Test;
 
 import java.util.List;

@@ -10,6 +10,11 @@ import static dev.weir.replica.core.ReplicaHarness.session;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.partition.ReplicaLimits;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

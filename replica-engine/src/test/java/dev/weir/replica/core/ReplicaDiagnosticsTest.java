@@ -9,6 +9,13 @@ import static dev.weir.replica.core.ReplicaHarness.plain;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
+import dev.weir.replica.core.status.ReplicaDiagnostics;
+import dev.weir.replica.core.status.ReplicaProgress;
+
 import org.junit.jupiter.api.Test;
 
 import java.util.List;

@@ -11,6 +11,16 @@ import static dev.weir.replica.core.ReplicaHarness.plain;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.replica.core.fetch.FetchDecision;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.partition.PartitionAssignment;
+import dev.weir.replica.core.partition.PartitionConfig;
+import dev.weir.replica.core.partition.ReplicaLimits;
+import dev.weir.replica.core.partition.ReplicaRole;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceOutcome;
+
 import org.junit.jupiter.api.Test;
 
 import java.util.List;

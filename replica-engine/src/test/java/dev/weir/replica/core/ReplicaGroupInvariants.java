@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.partition.PartitionAssignment;
+import dev.weir.replica.core.partition.ReplicaRole;
+import dev.weir.replica.core.produce.ProduceOutcome;
+
 import java.util.ArrayList;
 import java.util.Map;
 import java.util.Objects;

@@ -2,6 +2,16 @@
 package dev.weir.replica.core;
 
 import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.partition.ReplicaIdentity;
+import dev.weir.replica.core.partition.ReplicaLimits;
+import dev.weir.replica.core.partition.ReplicaRole;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.BatchSummary;
+import dev.weir.replica.core.produce.ProduceTicket;
+import dev.weir.replica.core.replication.PushedBatches;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
 
 import java.util.ArrayList;
 import java.util.List;

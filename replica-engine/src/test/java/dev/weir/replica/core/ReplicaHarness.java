@@ -3,6 +3,25 @@ package dev.weir.replica.core;
 
 import dev.weir.log.producer.ProducerBatchMetadata;
 import dev.weir.log.producer.ProducerStates;
+import dev.weir.replica.core.fetch.FetchDecision;
+import dev.weir.replica.core.fetch.FetchTicket;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.partition.AssignedReplica;
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.partition.PartitionAssignment;
+import dev.weir.replica.core.partition.PartitionConfig;
+import dev.weir.replica.core.partition.ReplicaIdentity;
+import dev.weir.replica.core.partition.ReplicaLimits;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.BatchSummary;
+import dev.weir.replica.core.produce.ProduceOutcome;
+import dev.weir.replica.core.produce.ProduceReceipt;
+import dev.weir.replica.core.produce.ProduceTicket;
+import dev.weir.replica.core.replication.LogFingerprint;
+import dev.weir.replica.core.replication.PushedBatches;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
+import dev.weir.replica.core.replication.ReplicationSessionId;
 
 import org.jspecify.annotations.Nullable;
 

@@ -13,6 +13,17 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import dev.weir.log.producer.ProducerStates;
+import dev.weir.replica.core.fetch.FetchDecision;
+import dev.weir.replica.core.partition.AlterIsrOutcome;
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.partition.ReplicaIdentity;
+import dev.weir.replica.core.partition.ReplicaLimits;
+import dev.weir.replica.core.produce.ProduceOutcome;
+import dev.weir.replica.core.produce.ProduceReceipt;
+import dev.weir.replica.core.replication.PushedBatches;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
+import dev.weir.replica.core.transaction.ProducerIdentity;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -7,6 +7,12 @@ import static dev.weir.replica.core.ReplicaHarness.OTHER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.RemoteLogState;
+import dev.weir.replica.core.fetch.FetchDecision;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.partition.NotLeaderHint;
+import dev.weir.replica.core.partition.PartitionAssignment;
+import dev.weir.replica.core.partition.ReplicaRole;
+import dev.weir.replica.core.status.ReplicaStateSnapshot;
 
 import org.junit.jupiter.api.Test;
 

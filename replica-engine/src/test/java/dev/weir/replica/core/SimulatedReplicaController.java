@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.replica.core.partition.AlterIsrOutcome;
+import dev.weir.replica.core.partition.AssignedReplica;
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.partition.PartitionAssignment;
+import dev.weir.replica.core.partition.PartitionConfig;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

@@ -5,6 +5,8 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.OpenTransaction;
 import dev.weir.log.producer.SequenceCheck;
+import dev.weir.replica.core.replication.LogResetPoint;
+import dev.weir.replica.core.replication.PushedBatches;
 
 import org.jspecify.annotations.Nullable;
 

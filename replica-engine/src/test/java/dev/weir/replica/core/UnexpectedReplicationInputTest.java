@@ -12,6 +12,17 @@ import static dev.weir.replica.core.ReplicaHarness.session;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.IsrMember;
+import dev.weir.replica.core.partition.AlterIsrOutcome;
+import dev.weir.replica.core.partition.AssignedReplica;
+import dev.weir.replica.core.partition.PartitionAssignment;
+import dev.weir.replica.core.partition.PartitionConfig;
+import dev.weir.replica.core.partition.ReplicaLimits;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.replication.LogFingerprint;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
+import dev.weir.replica.core.replication.ReplicationSessionId;
+import dev.weir.replica.core.status.ReplicaProgress;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -21,8 +21,8 @@ import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedCrash;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.record.RecordBatches;
-import dev.weir.replica.core.ReplicaMessage;
-import dev.weir.replica.core.ReplicationSessionId;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationSessionId;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;

@@ -3,7 +3,7 @@ package dev.weir.replica.shell;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.replica.core.CatchUpPriority;
+import dev.weir.replica.core.replication.CatchUpPriority;
 import dev.weir.replica.throttle.CatchUpThrottle;
 
 import org.junit.jupiter.api.Test;

@@ -10,8 +10,8 @@ import dev.weir.log.quarantine.QuarantineReader;
 import dev.weir.log.retention.RetentionPolicy;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.ReplicaMessage;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.replication.ReplicaMessage;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

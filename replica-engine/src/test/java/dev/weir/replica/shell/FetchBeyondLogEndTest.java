@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.IsolationLevel;
-import dev.weir.replica.core.NotLeaderHint;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.partition.NotLeaderHint;
+import dev.weir.replica.core.produce.Acks;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

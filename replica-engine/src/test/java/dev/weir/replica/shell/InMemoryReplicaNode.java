@@ -13,11 +13,11 @@ import dev.weir.replica.Clocks;
 import dev.weir.replica.CompactionScheduler;
 import dev.weir.replica.FlushScheduler;
 import dev.weir.replica.PartitionDependencies;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.AssignedReplica;
-import dev.weir.replica.core.ProduceOutcome;
-import dev.weir.replica.core.ReplicaIdentity;
-import dev.weir.replica.core.ReplicaLimits;
+import dev.weir.replica.core.partition.AssignedReplica;
+import dev.weir.replica.core.partition.ReplicaIdentity;
+import dev.weir.replica.core.partition.ReplicaLimits;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceOutcome;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
-import static dev.weir.replica.core.IsolationLevel.READ_COMMITTED;
-import static dev.weir.replica.core.IsolationLevel.READ_UNCOMMITTED;
+import static dev.weir.replica.core.fetch.IsolationLevel.READ_COMMITTED;
+import static dev.weir.replica.core.fetch.IsolationLevel.READ_UNCOMMITTED;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -18,13 +18,13 @@ import dev.weir.record.RecordBatches;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
 import dev.weir.replica.ListOffsetsOutcome;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.Durability;
-import dev.weir.replica.core.IsolationLevel;
-import dev.weir.replica.core.OffsetInspection;
-import dev.weir.replica.core.OffsetQuery;
-import dev.weir.replica.core.OutcomeRun;
-import dev.weir.replica.core.TransactionMessage;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.fetch.OffsetInspection;
+import dev.weir.replica.core.fetch.OffsetQuery;
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.transaction.OutcomeRun;
+import dev.weir.replica.core.transaction.TransactionMessage;
 
 import org.junit.jupiter.api.Test;
 

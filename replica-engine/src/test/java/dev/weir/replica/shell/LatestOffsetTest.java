@@ -4,10 +4,10 @@ package dev.weir.replica.shell;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.replica.ListOffsetsOutcome;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.Durability;
-import dev.weir.replica.core.IsolationLevel;
-import dev.weir.replica.core.OffsetQuery;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.fetch.OffsetQuery;
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.produce.Acks;
 
 import org.junit.jupiter.api.Test;
 

@@ -17,13 +17,13 @@ import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.PartitionStatus;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.Durability;
-import dev.weir.replica.core.IsolationLevel;
-import dev.weir.replica.core.NotLeaderHint;
-import dev.weir.replica.core.OffsetQuery;
-import dev.weir.replica.core.PartitionConfig;
-import dev.weir.replica.core.ProduceOutcome;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.fetch.OffsetQuery;
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.partition.NotLeaderHint;
+import dev.weir.replica.core.partition.PartitionConfig;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceOutcome;
 
 import org.junit.jupiter.api.Test;
 

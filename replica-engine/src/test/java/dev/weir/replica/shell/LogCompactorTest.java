@@ -8,7 +8,7 @@ import dev.weir.log.WellCompressedBatch;
 import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.log.error.LogException;
 import dev.weir.log.retention.RetentionPolicy;
-import dev.weir.replica.core.Acks;
+import dev.weir.replica.core.produce.Acks;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

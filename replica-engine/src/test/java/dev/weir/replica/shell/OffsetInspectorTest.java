@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFilter;
 import dev.weir.record.RecordBatchFormat;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.OffsetInspection;
+import dev.weir.replica.core.fetch.OffsetInspection;
+import dev.weir.replica.core.produce.Acks;
 
 import org.junit.jupiter.api.Test;
 

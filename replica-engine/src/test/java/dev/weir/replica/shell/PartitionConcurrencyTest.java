@@ -4,12 +4,12 @@ package dev.weir.replica.shell;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.log.sim.SimulatedDisk;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.ProduceOutcome;
-import dev.weir.replica.core.PushedBatches;
-import dev.weir.replica.core.ReplicaMessage;
-import dev.weir.replica.core.ReplicationLane;
-import dev.weir.replica.core.ReplicationSessionId;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceOutcome;
+import dev.weir.replica.core.replication.PushedBatches;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
+import dev.weir.replica.core.replication.ReplicationSessionId;
 
 import org.junit.jupiter.api.Test;
 

@@ -12,11 +12,11 @@ import dev.weir.log.producer.ProducerStateBudget;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.retention.RetentionPolicy;
 import dev.weir.log.sim.SimulatedDisk;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.Durability;
-import dev.weir.replica.core.ProduceOutcome;
-import dev.weir.replica.core.ReplicaMessage;
-import dev.weir.replica.core.ReplicationLane;
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceOutcome;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;

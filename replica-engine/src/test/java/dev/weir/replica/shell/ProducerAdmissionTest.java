@@ -8,8 +8,8 @@ import dev.weir.log.producer.ProducerOwner;
 import dev.weir.log.producer.ProducerStateBudget;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.replica.ProduceParams;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.ProduceOutcome;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceOutcome;
 
 import org.junit.jupiter.api.Test;
 

@@ -9,10 +9,10 @@ import dev.weir.log.producer.ProducerOwner;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.replica.ProduceParams;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.PartitionConfig;
-import dev.weir.replica.core.ProduceCondition;
-import dev.weir.replica.core.ProduceOutcome;
+import dev.weir.replica.core.partition.PartitionConfig;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceCondition;
+import dev.weir.replica.core.produce.ProduceOutcome;
 
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;

@@ -11,12 +11,12 @@ import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.RemoteReader;
-import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.AssignmentBuilder;
-import dev.weir.replica.core.IsolationLevel;
-import dev.weir.replica.core.OffsetInspection;
-import dev.weir.replica.core.OffsetQuery;
-import dev.weir.replica.core.PartitionConfig;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.fetch.OffsetInspection;
+import dev.weir.replica.core.fetch.OffsetQuery;
+import dev.weir.replica.core.partition.AssignedReplica;
+import dev.weir.replica.core.partition.PartitionConfig;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

@@ -12,10 +12,10 @@ import dev.weir.log.quarantine.QuarantineReader;
 import dev.weir.log.retention.RetentionPolicy;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.Durability;
-import dev.weir.replica.core.ReplicaMessage;
-import dev.weir.replica.core.ReplicationLane;
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
 
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;

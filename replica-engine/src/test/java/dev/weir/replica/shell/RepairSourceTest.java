@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.log.LogConfig;
 import dev.weir.log.repair.LogScrubber.ScanResult;
-import dev.weir.replica.core.Acks;
+import dev.weir.replica.core.produce.Acks;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

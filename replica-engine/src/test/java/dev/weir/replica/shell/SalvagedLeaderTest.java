@@ -7,7 +7,7 @@ import dev.weir.log.LogConfig;
 import dev.weir.log.salvage.SalvagePlan;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
-import dev.weir.replica.core.Acks;
+import dev.weir.replica.core.produce.Acks;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;

@@ -7,7 +7,7 @@ import dev.weir.record.RecordBatchBuilder;
 import dev.weir.record.RecordBatches;
 import dev.weir.record.RecordReader;
 import dev.weir.replica.ProduceParams;
-import dev.weir.replica.core.Acks;
+import dev.weir.replica.core.produce.Acks;
 
 import org.jspecify.annotations.Nullable;
 

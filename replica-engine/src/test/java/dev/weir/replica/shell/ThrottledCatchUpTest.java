@@ -4,11 +4,11 @@ package dev.weir.replica.shell;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.CatchUpRateLimiter;
-import dev.weir.replica.core.ProduceOutcome;
-import dev.weir.replica.core.ReplicaMessage;
-import dev.weir.replica.core.ReplicationLane;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceOutcome;
+import dev.weir.replica.core.replication.CatchUpRateLimiter;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
 import dev.weir.replica.throttle.CatchUpThrottle;
 
 import org.junit.jupiter.api.AfterEach;

@@ -25,11 +25,11 @@ import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.PartitionStatus.Fault;
 import dev.weir.replica.ReplicaControllerChannel;
 import dev.weir.replica.ReplicaLinks;
-import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.AssignmentBuilder;
-import dev.weir.replica.core.PartitionConfig;
-import dev.weir.replica.core.ReplicaMessage;
-import dev.weir.replica.core.ReplicationLane;
+import dev.weir.replica.core.partition.AssignedReplica;
+import dev.weir.replica.core.partition.PartitionConfig;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
 import dev.weir.replica.shell.LocalPartition;
 
 import org.junit.jupiter.api.AfterEach;

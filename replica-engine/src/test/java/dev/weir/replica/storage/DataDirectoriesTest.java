@@ -18,11 +18,11 @@ import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.Partition;
 import dev.weir.replica.PartitionDependencies;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.AssignmentBuilder;
-import dev.weir.replica.core.PartitionConfig;
-import dev.weir.replica.core.ProduceOutcome;
+import dev.weir.replica.core.partition.AssignedReplica;
+import dev.weir.replica.core.partition.PartitionConfig;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceOutcome;
 import dev.weir.replica.shell.TestBatches;
 import dev.weir.time.Clock;
 

@@ -3,7 +3,7 @@ package dev.weir.replica.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.replica.core.FlushActivity;
+import dev.weir.replica.core.status.FlushActivity;
 import dev.weir.time.Clock;
 
 import org.junit.jupiter.api.Test;

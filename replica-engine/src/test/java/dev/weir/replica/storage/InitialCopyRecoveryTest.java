@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
-import static dev.weir.replica.core.PartitionAssignment.NO_LEADER;
+import static dev.weir.replica.core.partition.PartitionAssignment.NO_LEADER;
 import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -19,13 +19,13 @@ import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
 import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.ReplicaLinks;
-import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.AssignmentBuilder;
-import dev.weir.replica.core.IsolationLevel;
-import dev.weir.replica.core.PartitionConfig;
-import dev.weir.replica.core.PushedBatches;
-import dev.weir.replica.core.ReplicaMessage;
-import dev.weir.replica.core.ReplicationLane;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.partition.AssignedReplica;
+import dev.weir.replica.core.partition.PartitionConfig;
+import dev.weir.replica.core.replication.PushedBatches;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.TestBatches;
 

@@ -16,12 +16,12 @@ import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
 import dev.weir.replica.Partition;
 import dev.weir.replica.PartitionStatus;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.AssignmentBuilder;
-import dev.weir.replica.core.IsolationLevel;
-import dev.weir.replica.core.PartitionConfig;
-import dev.weir.replica.core.ProduceOutcome;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.partition.AssignedReplica;
+import dev.weir.replica.core.partition.PartitionConfig;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceOutcome;
 import dev.weir.replica.shell.TestBatches;
 import dev.weir.replica.storage.DirectoryStartupState.LastShutdown;
 

@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.ProduceListener;
 import dev.weir.replica.ProduceParams;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.AssignmentBuilder;
-import dev.weir.replica.core.PartitionAssignment;
-import dev.weir.replica.core.ProduceOutcome;
+import dev.weir.replica.core.partition.AssignedReplica;
+import dev.weir.replica.core.partition.PartitionAssignment;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceOutcome;
 
 import org.junit.jupiter.api.Test;
 

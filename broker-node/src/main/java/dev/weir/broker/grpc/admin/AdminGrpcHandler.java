@@ -80,8 +80,8 @@ import dev.weir.broker.service.group.wire.GroupOffsetMessages;
 import dev.weir.broker.service.remote.attach.RemoteLogAttachService;
 import dev.weir.metadata.controller.core.CommandResult.VotersUpdated;
 import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
-import dev.weir.replica.core.IsolationLevel;
-import dev.weir.replica.core.OffsetQuery;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.fetch.OffsetQuery;
 
 import io.grpc.stub.StreamObserver;
 

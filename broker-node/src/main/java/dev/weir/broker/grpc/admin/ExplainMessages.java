@@ -23,9 +23,9 @@ import dev.weir.broker.operations.diagnostics.health.core.FaultTolerance;
 import dev.weir.broker.operations.diagnostics.health.core.QuorumHealth;
 import dev.weir.broker.service.admin.wire.ElectionPreviewCodec;
 import dev.weir.broker.service.group.wire.GroupDescriptionMessages;
-import dev.weir.replica.core.OffsetInspection;
-import dev.weir.replica.core.OffsetInspection.BatchHeader;
-import dev.weir.replica.core.ReplicaProgress;
+import dev.weir.replica.core.fetch.OffsetInspection;
+import dev.weir.replica.core.fetch.OffsetInspection.BatchHeader;
+import dev.weir.replica.core.status.ReplicaProgress;
 
 import java.util.List;
 

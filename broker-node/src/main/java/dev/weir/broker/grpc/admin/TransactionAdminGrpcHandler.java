@@ -13,7 +13,7 @@ import dev.weir.broker.service.transaction.TransactionService;
 import dev.weir.broker.service.transaction.model.TransactionDetails;
 import dev.weir.broker.service.transaction.model.TransactionFilter;
 import dev.weir.broker.service.transaction.wire.TransactionDescriptionMessages;
-import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.transaction.ProducerIdentity;
 
 import io.grpc.stub.StreamObserver;
 

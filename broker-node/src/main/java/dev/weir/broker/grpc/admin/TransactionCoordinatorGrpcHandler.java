@@ -26,8 +26,8 @@ import dev.weir.broker.service.transaction.model.TransactionFilter;
 import dev.weir.broker.service.transaction.wire.TransactionDescriptionMessages;
 import dev.weir.broker.service.transaction.wire.TransactionMessageCodec;
 import dev.weir.broker.service.transaction.wire.TransactionProtos;
-import dev.weir.replica.core.ProducerIdentity;
-import dev.weir.replica.core.TransactionMessage;
+import dev.weir.replica.core.transaction.ProducerIdentity;
+import dev.weir.replica.core.transaction.TransactionMessage;
 
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;

@@ -8,7 +8,7 @@ import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.metrics.RequestMeters;
 import dev.weir.broker.foundation.security.ResolvedTopic;
 import dev.weir.broker.service.produce.ProduceBatchListener;
-import dev.weir.replica.core.ProduceReceipt;
+import dev.weir.replica.core.produce.ProduceReceipt;
 
 import org.jspecify.annotations.Nullable;
 

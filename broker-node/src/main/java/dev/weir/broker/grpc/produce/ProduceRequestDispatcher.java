@@ -16,8 +16,8 @@ import dev.weir.broker.service.produce.ProduceService;
 import dev.weir.broker.service.produce.ProduceSession;
 import dev.weir.broker.service.produce.wire.ProduceConditionMessages;
 import dev.weir.record.RecordBatchFormat;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.ProduceCondition;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceCondition;
 
 import org.jspecify.annotations.Nullable;
 

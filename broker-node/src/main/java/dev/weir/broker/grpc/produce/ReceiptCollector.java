@@ -58,7 +58,7 @@ final class ReceiptCollector {
     ProduceBatchListener listener(int index) {
         return new ProduceBatchListener() {
             @Override
-            public void onStored(dev.weir.replica.core.ProduceReceipt receipt) {
+            public void onStored(dev.weir.replica.core.produce.ProduceReceipt receipt) {
                 int partition = batches.get(index).partition();
                 onOutcome(
                         index,

@@ -29,10 +29,11 @@ final class ReceiptMessages {
     static Receipt of(
             UUID topicId,
             int partition,
-            dev.weir.replica.core.ProduceReceipt receipt,
+            dev.weir.replica.core.produce.ProduceReceipt receipt,
             boolean atLeastOnce) {
         var builder = Receipt.newBuilder();
-        if (receipt.logAppendTimeMs() != dev.weir.replica.core.ProduceReceipt.NO_TIMESTAMP) {
+        if (receipt.logAppendTimeMs()
+                != dev.weir.replica.core.produce.ProduceReceipt.NO_TIMESTAMP) {
             builder.setLogAppendTimeMs(receipt.logAppendTimeMs());
         }
         return builder.setTopicId(TopicRefs.bytes(topicId))
@@ -48,7 +49,7 @@ final class ReceiptMessages {
                 .build();
     }
 
-    private static Durability level(dev.weir.replica.core.Durability durability) {
+    private static Durability level(dev.weir.replica.core.partition.Durability durability) {
         return switch (durability) {
             case LEADER -> Durability.DURABILITY_LEADER;
             case REPLICATED -> Durability.DURABILITY_REPLICATED;

@@ -18,8 +18,8 @@ import dev.weir.broker.service.transaction.session.OutputRecord;
 import dev.weir.broker.service.transaction.session.SessionRequest;
 import dev.weir.broker.service.transaction.session.TransactionSession;
 import dev.weir.broker.service.transaction.session.wire.TransactionOffsetsProtos;
-import dev.weir.replica.core.ProducerIdentity;
-import dev.weir.replica.core.TransactionalProducerIds;
+import dev.weir.replica.core.transaction.ProducerIdentity;
+import dev.weir.replica.core.transaction.TransactionalProducerIds;
 
 import java.util.ArrayList;
 import java.util.Optional;

@@ -15,7 +15,7 @@ import dev.weir.broker.grpc.CallActivity;
 import dev.weir.broker.grpc.ExpiringStream;
 import dev.weir.broker.service.transaction.session.TransactService;
 import dev.weir.broker.service.transaction.session.TransactionSession;
-import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.transaction.ProducerIdentity;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;

@@ -12,7 +12,7 @@ import dev.weir.broker.kafka.KafkaErrors;
 import dev.weir.broker.service.group.GroupService;
 import dev.weir.broker.service.group.model.OffsetToSet;
 import dev.weir.broker.service.group.model.TransactionalOffsetCommit;
-import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.transaction.ProducerIdentity;
 
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition;

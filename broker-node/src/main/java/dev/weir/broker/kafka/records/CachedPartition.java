@@ -10,7 +10,7 @@ import dev.weir.replica.FetchParams;
 import dev.weir.replica.Partition;
 import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.PendingFetch;
-import dev.weir.replica.core.IsolationLevel;
+import dev.weir.replica.core.fetch.IsolationLevel;
 
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;

@@ -8,7 +8,7 @@ import dev.weir.log.segment.LogSlice;
 import dev.weir.mailbox.OutputCork;
 import dev.weir.mailbox.SerialExecutor;
 import dev.weir.replica.FetchOutcome;
-import dev.weir.replica.core.IsolationLevel;
+import dev.weir.replica.core.fetch.IsolationLevel;
 import dev.weir.time.Scheduler;
 
 import org.apache.kafka.common.message.FetchRequestData;

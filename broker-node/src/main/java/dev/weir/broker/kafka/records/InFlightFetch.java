@@ -6,7 +6,7 @@ import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.segment.LogSlice;
 import dev.weir.replica.FetchOutcome;
-import dev.weir.replica.core.IsolationLevel;
+import dev.weir.replica.core.fetch.IsolationLevel;
 
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;

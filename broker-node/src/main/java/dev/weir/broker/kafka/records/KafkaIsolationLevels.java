@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.records;
 
-import dev.weir.replica.core.IsolationLevel;
+import dev.weir.replica.core.fetch.IsolationLevel;
 
 /// Converts the field `isolation_level` of `Fetch` and `ListOffsets`.
 final class KafkaIsolationLevels {

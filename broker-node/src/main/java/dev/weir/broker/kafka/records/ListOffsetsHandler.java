@@ -5,8 +5,8 @@ import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.service.fetch.FetchService;
 import dev.weir.replica.ListOffsetsOutcome;
-import dev.weir.replica.core.IsolationLevel;
-import dev.weir.replica.core.OffsetQuery;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.fetch.OffsetQuery;
 
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;

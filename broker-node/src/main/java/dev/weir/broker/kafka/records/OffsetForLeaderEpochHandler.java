@@ -5,7 +5,7 @@ import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.service.fetch.FetchService;
 import dev.weir.replica.ListOffsetsOutcome;
-import dev.weir.replica.core.OffsetQuery;
+import dev.weir.replica.core.fetch.OffsetQuery;
 
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;

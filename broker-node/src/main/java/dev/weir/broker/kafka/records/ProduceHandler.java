@@ -22,8 +22,8 @@ import dev.weir.broker.service.produce.validation.ValidationQueue;
 import dev.weir.mailbox.OutputCork;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFormat;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.ProduceReceipt;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceReceipt;
 import dev.weir.time.Clock;
 
 import org.apache.kafka.common.Uuid;

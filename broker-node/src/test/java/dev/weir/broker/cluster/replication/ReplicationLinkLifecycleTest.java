@@ -10,8 +10,8 @@ import com.google.rpc.ErrorInfo;
 
 import dev.weir.common.Endpoint;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.core.ReplicaMessage;
-import dev.weir.replica.core.ReplicationLane;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
 import dev.weir.testkit.Await;
 
 import io.grpc.CallOptions;

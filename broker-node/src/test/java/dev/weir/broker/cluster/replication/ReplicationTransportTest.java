@@ -6,8 +6,8 @@ import static dev.weir.broker.cluster.replication.TestReplicationPeer.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.replica.core.ReplicaMessage;
-import dev.weir.replica.core.ReplicationLane;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
 
 import org.junit.jupiter.api.Test;
 

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.Endpoint;
 import dev.weir.mailbox.OutputCork;
-import dev.weir.replica.core.ReplicationLane;
+import dev.weir.replica.core.replication.ReplicationLane;
 import dev.weir.testkit.Latency;
 import dev.weir.testkit.TcpProxy;
 

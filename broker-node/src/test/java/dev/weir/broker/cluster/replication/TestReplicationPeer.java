@@ -11,8 +11,8 @@ import dev.weir.broker.foundation.security.authn.AuthenticationService;
 import dev.weir.broker.grpc.GrpcServer;
 import dev.weir.common.Endpoint;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.core.ReplicaMessage;
-import dev.weir.replica.core.ReplicationLane;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
 import dev.weir.testkit.Await;
 
 import java.io.IOException;

@@ -71,8 +71,8 @@ import dev.weir.broker.service.group.wire.GroupDescriptionMessages;
 import dev.weir.broker.service.group.wire.GroupMembershipMessages;
 import dev.weir.broker.service.group.wire.RemoteGroupClient;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.core.IsolationLevel;
-import dev.weir.replica.core.OffsetQuery;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.fetch.OffsetQuery;
 
 import io.grpc.CallOptions;
 import io.grpc.Channel;

@@ -18,7 +18,7 @@ import dev.weir.metadata.controller.core.ReplicaFault;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.Partition;
 import dev.weir.replica.PartitionStatus;
-import dev.weir.replica.core.AlterIsrOutcome;
+import dev.weir.replica.core.partition.AlterIsrOutcome;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.storage.PartitionRegistry;
 

@@ -4,7 +4,7 @@ package dev.weir.broker.cluster.replication;
 import dev.weir.broker.foundation.limits.memory.HeapScale;
 import dev.weir.broker.foundation.metrics.ReplicationLinkMeters;
 import dev.weir.mailbox.OutputCork;
-import dev.weir.replica.core.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicaMessage;
 
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.CallStreamObserver;

@@ -16,11 +16,11 @@ import dev.weir.api.internal.v1.Reset;
 import dev.weir.api.internal.v1.ToFollower;
 import dev.weir.api.internal.v1.ToLeader;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.core.LogFingerprint;
-import dev.weir.replica.core.PushedBatches;
-import dev.weir.replica.core.ReplicaMessage;
-import dev.weir.replica.core.ReplicationLane;
-import dev.weir.replica.core.ReplicationSessionId;
+import dev.weir.replica.core.replication.LogFingerprint;
+import dev.weir.replica.core.replication.PushedBatches;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
+import dev.weir.replica.core.replication.ReplicationSessionId;
 
 import org.jspecify.annotations.Nullable;
 

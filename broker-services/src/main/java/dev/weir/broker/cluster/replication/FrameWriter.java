@@ -14,8 +14,8 @@ import dev.weir.api.internal.v1.ReplicateResponse;
 import dev.weir.api.internal.v1.Reset;
 import dev.weir.api.internal.v1.ToFollower;
 import dev.weir.api.internal.v1.ToLeader;
-import dev.weir.replica.core.ReplicaMessage;
-import dev.weir.replica.core.ReplicationLane;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
 
 import java.io.IOException;
 import java.io.OutputStream;

@@ -3,7 +3,7 @@ package dev.weir.broker.cluster.replication;
 
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.metrics.ReplicationLinkMeters;
-import dev.weir.replica.core.ReplicationLane;
+import dev.weir.replica.core.replication.ReplicationLane;
 
 import java.util.Map;
 import java.util.UUID;

@@ -2,7 +2,7 @@
 package dev.weir.broker.cluster.replication;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.core.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicaMessage;
 
 /// A replication message together with the partition that it belongs to.
 record PartitionMessage(TopicIdPartition partition, ReplicaMessage message) {

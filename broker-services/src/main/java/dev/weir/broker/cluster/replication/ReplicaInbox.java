@@ -2,8 +2,8 @@
 package dev.weir.broker.cluster.replication;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.core.ReplicaMessage;
-import dev.weir.replica.core.ReplicationLane;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
 
 /// Receives replication messages and stream events from other nodes and passes them to the local
 /// partitions.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.cluster.replication;
 
-import dev.weir.replica.core.ReplicationLane;
+import dev.weir.replica.core.replication.ReplicationLane;
 
 import java.util.UUID;
 

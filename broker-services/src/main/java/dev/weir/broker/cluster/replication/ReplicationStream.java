@@ -6,8 +6,8 @@ import dev.weir.client.net.TransferProgress;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.OutputCork;
 import dev.weir.mailbox.TurnBatch;
-import dev.weir.replica.core.ReplicaMessage;
-import dev.weir.replica.core.ReplicationLane;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
 
 import io.grpc.stub.CallStreamObserver;
 

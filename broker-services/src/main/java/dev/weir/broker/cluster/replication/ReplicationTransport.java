@@ -7,8 +7,8 @@ import dev.weir.broker.foundation.net.NodeChannels;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.IdleAwarePeriodicTask;
 import dev.weir.replica.ReplicaLinks;
-import dev.weir.replica.core.ReplicaMessage;
-import dev.weir.replica.core.ReplicationLane;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
 
 import io.grpc.ServerServiceDefinition;
 

@@ -2,7 +2,7 @@
 package dev.weir.broker.cluster.replication;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.core.ReplicationSessionId;
+import dev.weir.replica.core.replication.ReplicationSessionId;
 
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

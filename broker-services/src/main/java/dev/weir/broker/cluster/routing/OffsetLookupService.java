@@ -10,9 +10,9 @@ import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.ListOffsetsOutcome;
-import dev.weir.replica.core.IsolationLevel;
-import dev.weir.replica.core.LogBounds;
-import dev.weir.replica.core.OffsetQuery;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.fetch.LogBounds;
+import dev.weir.replica.core.fetch.OffsetQuery;
 import dev.weir.time.Scheduler;
 
 import java.util.ArrayList;

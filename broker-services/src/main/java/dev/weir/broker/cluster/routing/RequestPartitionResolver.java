@@ -16,8 +16,8 @@ import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.replica.Partition;
-import dev.weir.replica.core.NotLeaderHint;
-import dev.weir.replica.core.PartitionAssignment;
+import dev.weir.replica.core.partition.NotLeaderHint;
+import dev.weir.replica.core.partition.PartitionAssignment;
 import dev.weir.replica.storage.PartitionRegistry;
 
 import java.util.List;

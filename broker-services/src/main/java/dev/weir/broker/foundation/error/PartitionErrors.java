@@ -4,9 +4,9 @@ package dev.weir.broker.foundation.error;
 import dev.weir.client.ClientException;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.ListOffsetsOutcome;
-import dev.weir.replica.core.NotLeaderHint;
-import dev.weir.replica.core.PartitionAssignment;
-import dev.weir.replica.core.ProduceOutcome;
+import dev.weir.replica.core.partition.NotLeaderHint;
+import dev.weir.replica.core.partition.PartitionAssignment;
+import dev.weir.replica.core.produce.ProduceOutcome;
 
 import java.time.Instant;
 import java.util.OptionalInt;

@@ -13,8 +13,8 @@ import dev.weir.metadata.config.TopicReplicationConfig;
 import dev.weir.metadata.config.TopicTieringConfig;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
-import dev.weir.replica.core.Durability;
-import dev.weir.replica.core.PartitionConfig;
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.partition.PartitionConfig;
 
 import java.util.List;
 import java.util.Map;

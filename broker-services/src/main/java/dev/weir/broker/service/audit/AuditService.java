@@ -14,7 +14,7 @@ import dev.weir.broker.service.fetch.filter.FilterSpec;
 import dev.weir.broker.service.fetch.model.ReadTarget;
 import dev.weir.broker.service.fetch.model.SearchQuery;
 import dev.weir.broker.service.fetch.model.TimeRange;
-import dev.weir.replica.core.IsolationLevel;
+import dev.weir.replica.core.fetch.IsolationLevel;
 
 import java.util.List;
 import java.util.Optional;

@@ -17,8 +17,8 @@ import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.ProduceReceipt;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceReceipt;
 import dev.weir.time.Clock;
 
 import java.time.Duration;

@@ -22,7 +22,7 @@ import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.RemoteLogChanged;
 import dev.weir.metadata.watch.ImageWatch;
 import dev.weir.metadata.watch.ImageWatchEvent;
-import dev.weir.replica.core.LogBounds;
+import dev.weir.replica.core.fetch.LogBounds;
 import dev.weir.replica.storage.PartitionRegistry;
 import dev.weir.time.Clock;
 

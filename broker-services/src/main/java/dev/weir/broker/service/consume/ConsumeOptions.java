@@ -11,7 +11,7 @@ import dev.weir.client.ConsumerConfig;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.regex.BoundedRegex;
-import dev.weir.replica.core.IsolationLevel;
+import dev.weir.replica.core.fetch.IsolationLevel;
 
 import java.time.Duration;
 

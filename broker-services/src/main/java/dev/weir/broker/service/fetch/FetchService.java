@@ -41,7 +41,7 @@ import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.record.Record;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.Partition;
-import dev.weir.replica.core.OffsetQuery;
+import dev.weir.replica.core.fetch.OffsetQuery;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
 

@@ -19,8 +19,8 @@ import dev.weir.replica.FetchParams;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.Partition;
 import dev.weir.replica.PendingFetch;
-import dev.weir.replica.core.IsolationLevel;
-import dev.weir.replica.core.OffsetQuery;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.fetch.OffsetQuery;
 
 import org.jspecify.annotations.Nullable;
 

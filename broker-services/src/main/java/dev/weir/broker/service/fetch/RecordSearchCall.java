@@ -16,7 +16,7 @@ import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.Partition;
-import dev.weir.replica.core.OffsetQuery;
+import dev.weir.replica.core.fetch.OffsetQuery;
 
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;

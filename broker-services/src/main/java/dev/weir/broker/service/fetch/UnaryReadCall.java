@@ -20,7 +20,7 @@ import dev.weir.replica.FetchParams;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.Partition;
 import dev.weir.replica.PendingFetch;
-import dev.weir.replica.core.OffsetQuery;
+import dev.weir.replica.core.fetch.OffsetQuery;
 import dev.weir.time.Clock;
 
 import org.jspecify.annotations.Nullable;

@@ -5,7 +5,7 @@ import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.service.group.core.CommittedOffset;
 import dev.weir.broker.service.group.core.GroupEffect;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.core.LogTail;
+import dev.weir.replica.core.replication.LogTail;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -29,7 +29,7 @@ import dev.weir.common.limits.ResourceOwner;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.watch.ImageSubscription;
 import dev.weir.replica.TransactionChannel;
-import dev.weir.replica.core.TransactionMessage;
+import dev.weir.replica.core.transaction.TransactionMessage;
 
 import java.util.List;
 import java.util.Map;

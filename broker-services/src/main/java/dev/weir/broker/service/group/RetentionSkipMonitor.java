@@ -9,7 +9,7 @@ import dev.weir.broker.service.group.core.SkipTracker;
 import dev.weir.broker.service.group.core.SkipTracker.Advance;
 import dev.weir.broker.service.group.core.SkippedRange;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.core.LogBounds;
+import dev.weir.replica.core.fetch.LogBounds;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

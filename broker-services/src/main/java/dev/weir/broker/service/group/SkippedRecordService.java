@@ -16,7 +16,7 @@ import dev.weir.broker.service.group.model.SkipAcknowledgement;
 import dev.weir.broker.service.group.wire.RemoteGroupClient;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.feature.FeatureLevels;
-import dev.weir.replica.core.LogBounds;
+import dev.weir.replica.core.fetch.LogBounds;
 
 import java.util.List;
 import java.util.Map;

@@ -10,7 +10,7 @@ import dev.weir.broker.foundation.error.StreamErrors;
 import dev.weir.broker.service.produce.core.ForwardQueue;
 import dev.weir.broker.service.produce.core.ForwardQueue.Rejection;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.core.ProduceReceipt;
+import dev.weir.replica.core.produce.ProduceReceipt;
 
 import org.jspecify.annotations.Nullable;
 

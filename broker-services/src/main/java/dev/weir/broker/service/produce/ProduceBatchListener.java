@@ -2,7 +2,7 @@
 package dev.weir.broker.service.produce;
 
 import dev.weir.broker.foundation.error.ApiError;
-import dev.weir.replica.core.ProduceReceipt;
+import dev.weir.replica.core.produce.ProduceReceipt;
 
 import java.util.List;
 

@@ -10,8 +10,8 @@ import dev.weir.broker.service.produce.wire.UpstreamProduceStream;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.SerialExecutor;
 import dev.weir.replica.Partition;
-import dev.weir.replica.core.ProduceOutcome;
-import dev.weir.replica.core.ProduceReceipt;
+import dev.weir.replica.core.produce.ProduceOutcome;
+import dev.weir.replica.core.produce.ProduceReceipt;
 import dev.weir.replica.storage.PartitionRegistry;
 
 import org.jspecify.annotations.Nullable;

@@ -20,8 +20,8 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.log.producer.ProducerOwner;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFormat;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.ProduceCondition;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceCondition;
 
 import org.jspecify.annotations.Nullable;
 

@@ -11,8 +11,8 @@ import dev.weir.log.producer.ProducerOwner;
 import dev.weir.replica.Partition;
 import dev.weir.replica.ProduceListener;
 import dev.weir.replica.ProduceParams;
-import dev.weir.replica.core.ProduceOutcome;
-import dev.weir.replica.core.ProduceReceipt;
+import dev.weir.replica.core.produce.ProduceOutcome;
+import dev.weir.replica.core.produce.ProduceReceipt;
 
 import org.jspecify.annotations.Nullable;
 

@@ -24,7 +24,7 @@ import dev.weir.common.config.ConfigKey;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.common.config.GroupConfigKeys;
 import dev.weir.metadata.image.TopicImage;
-import dev.weir.replica.core.IsolationLevel;
+import dev.weir.replica.core.fetch.IsolationLevel;
 
 import java.util.ArrayList;
 import java.util.Collections;

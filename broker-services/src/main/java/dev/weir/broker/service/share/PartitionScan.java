@@ -19,8 +19,8 @@ import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.Partition;
-import dev.weir.replica.core.LogTail;
-import dev.weir.replica.core.OffsetQuery;
+import dev.weir.replica.core.fetch.OffsetQuery;
+import dev.weir.replica.core.replication.LogTail;
 
 import java.util.List;
 import java.util.Optional;

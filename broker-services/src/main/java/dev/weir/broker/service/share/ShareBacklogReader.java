@@ -16,8 +16,8 @@ import dev.weir.broker.service.share.model.ShareApiErrors;
 import dev.weir.broker.service.share.model.ShareGroupDetails.Backlog;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.replica.core.IsolationLevel;
-import dev.weir.replica.core.OffsetQuery;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.fetch.OffsetQuery;
 
 import java.util.List;
 import java.util.Map;

@@ -19,7 +19,7 @@ import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatches;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
-import dev.weir.replica.core.IsolationLevel;
+import dev.weir.replica.core.fetch.IsolationLevel;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -23,8 +23,8 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.validation.GroupIdValidator;
 import dev.weir.metadata.controller.core.FeatureGate;
-import dev.weir.replica.core.ProducerIdentity;
-import dev.weir.replica.core.TransactionalProducerIds;
+import dev.weir.replica.core.transaction.ProducerIdentity;
+import dev.weir.replica.core.transaction.TransactionalProducerIds;
 
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -27,8 +27,8 @@ import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.watch.ImageListener;
-import dev.weir.replica.core.TransactionMessage;
-import dev.weir.replica.core.TransactionalProducerIds;
+import dev.weir.replica.core.transaction.TransactionMessage;
+import dev.weir.replica.core.transaction.TransactionalProducerIds;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

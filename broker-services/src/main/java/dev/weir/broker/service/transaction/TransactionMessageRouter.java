@@ -11,8 +11,8 @@ import dev.weir.broker.service.transaction.wire.TransactionLinks;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.TransactionChannel;
-import dev.weir.replica.core.TransactionMessage;
-import dev.weir.replica.core.TransactionalProducerIds;
+import dev.weir.replica.core.transaction.TransactionMessage;
+import dev.weir.replica.core.transaction.TransactionalProducerIds;
 import dev.weir.replica.storage.PartitionRegistry;
 
 import java.util.ArrayList;

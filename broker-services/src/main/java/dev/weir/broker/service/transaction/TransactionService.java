@@ -18,8 +18,8 @@ import dev.weir.broker.service.transaction.model.TransactionErrors;
 import dev.weir.broker.service.transaction.model.TransactionFilter;
 import dev.weir.broker.service.transaction.model.TransactionListMemory;
 import dev.weir.broker.service.transaction.wire.RemoteTransactionClient;
-import dev.weir.replica.core.ProducerIdentity;
-import dev.weir.replica.core.TransactionalProducerIds;
+import dev.weir.replica.core.transaction.ProducerIdentity;
+import dev.weir.replica.core.transaction.TransactionalProducerIds;
 
 import java.util.List;
 import java.util.Optional;

@@ -12,10 +12,10 @@ import com.google.protobuf.ByteString;
 import dev.weir.api.internal.v1.FollowerHello;
 import dev.weir.api.internal.v1.ReplicateRequest;
 import dev.weir.api.internal.v1.ReplicateResponse;
-import dev.weir.replica.core.LogFingerprint;
-import dev.weir.replica.core.PushedBatches;
-import dev.weir.replica.core.ReplicaMessage;
-import dev.weir.replica.core.ReplicationLane;
+import dev.weir.replica.core.replication.LogFingerprint;
+import dev.weir.replica.core.replication.PushedBatches;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
 
 import io.grpc.Drainable;
 import io.grpc.KnownLength;

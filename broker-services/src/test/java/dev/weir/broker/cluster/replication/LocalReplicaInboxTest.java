@@ -8,9 +8,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.Partition;
 import dev.weir.replica.ReplicaLinks;
-import dev.weir.replica.core.LogFingerprint;
-import dev.weir.replica.core.ReplicaMessage;
-import dev.weir.replica.core.ReplicationLane;
+import dev.weir.replica.core.replication.LogFingerprint;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
 import dev.weir.replica.storage.PartitionRegistry;
 import dev.weir.replica.storage.ReplicaAssignmentChange;
 

@@ -6,7 +6,7 @@ import static dev.weir.broker.cluster.replication.TestReplicaMessages.SESSION;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.core.ReplicationSessionId;
+import dev.weir.replica.core.replication.ReplicationSessionId;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

@@ -2,10 +2,10 @@
 package dev.weir.broker.cluster.replication;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.core.PushedBatches;
-import dev.weir.replica.core.ReplicaMessage;
-import dev.weir.replica.core.ReplicationLane;
-import dev.weir.replica.core.ReplicationSessionId;
+import dev.weir.replica.core.replication.PushedBatches;
+import dev.weir.replica.core.replication.ReplicaMessage;
+import dev.weir.replica.core.replication.ReplicationLane;
+import dev.weir.replica.core.replication.ReplicationSessionId;
 
 import java.nio.ByteBuffer;
 import java.util.UUID;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.ListOffsetsOutcome;
-import dev.weir.replica.core.ProduceOutcome;
+import dev.weir.replica.core.produce.ProduceOutcome;
 
 import org.junit.jupiter.api.Test;
 

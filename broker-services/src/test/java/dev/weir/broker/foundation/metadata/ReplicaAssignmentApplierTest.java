@@ -22,7 +22,7 @@ import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
 import dev.weir.replica.Partition;
-import dev.weir.replica.core.Durability;
+import dev.weir.replica.core.partition.Durability;
 import dev.weir.replica.storage.PartitionRegistry;
 import dev.weir.replica.storage.ReplicaAssignmentChange;
 

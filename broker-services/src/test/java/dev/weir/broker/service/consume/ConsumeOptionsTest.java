@@ -14,7 +14,7 @@ import dev.weir.client.Assignor;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
-import dev.weir.replica.core.IsolationLevel;
+import dev.weir.replica.core.fetch.IsolationLevel;
 
 import org.junit.jupiter.api.Test;
 

@@ -19,7 +19,7 @@ import dev.weir.broker.service.schema.decode.InMemorySchemas;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.record.RecordBatches;
-import dev.weir.replica.core.IsolationLevel;
+import dev.weir.replica.core.fetch.IsolationLevel;
 
 import org.junit.jupiter.api.Test;
 

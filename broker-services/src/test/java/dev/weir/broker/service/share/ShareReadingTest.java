@@ -30,7 +30,7 @@ import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.record.RecordBatches;
 import dev.weir.record.RecordFormatException;
-import dev.weir.replica.core.IsolationLevel;
+import dev.weir.replica.core.fetch.IsolationLevel;
 
 import org.junit.jupiter.api.Test;
 

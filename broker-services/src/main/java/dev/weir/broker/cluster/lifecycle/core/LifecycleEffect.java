@@ -3,7 +3,7 @@ package dev.weir.broker.cluster.lifecycle.core;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerCommand;
-import dev.weir.replica.core.AlterIsrOutcome;
+import dev.weir.replica.core.partition.AlterIsrOutcome;
 
 import java.util.SortedSet;
 import java.util.UUID;

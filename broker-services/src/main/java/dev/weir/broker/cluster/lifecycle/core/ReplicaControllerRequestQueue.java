@@ -9,7 +9,7 @@ import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandRejection;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
-import dev.weir.replica.core.AlterIsrOutcome;
+import dev.weir.replica.core.partition.AlterIsrOutcome;
 
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.cluster.routing.model;
 
-import dev.weir.replica.core.OffsetQuery;
+import dev.weir.replica.core.fetch.OffsetQuery;
 
 /// The position at which a consumer starts reading a partition: an explicit offset, or one that the
 /// leader looks up.

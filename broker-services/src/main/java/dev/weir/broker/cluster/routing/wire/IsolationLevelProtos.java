@@ -3,7 +3,7 @@ package dev.weir.broker.cluster.routing.wire;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
-import dev.weir.replica.core.IsolationLevel;
+import dev.weir.replica.core.fetch.IsolationLevel;
 
 /// Converts an [IsolationLevel] to and from its protobuf form.
 public final class IsolationLevelProtos {

@@ -12,7 +12,7 @@ import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.foundation.net.TopicRefs;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.replica.ListOffsetsOutcome;
-import dev.weir.replica.core.OffsetQuery;
+import dev.weir.replica.core.fetch.OffsetQuery;
 
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;

@@ -5,8 +5,8 @@ import dev.weir.api.v1.StartPosition;
 import dev.weir.broker.cluster.routing.model.ReadStartPosition;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
-import dev.weir.replica.core.IsolationLevel;
-import dev.weir.replica.core.OffsetQuery;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.fetch.OffsetQuery;
 
 /// Converts a consumer's start position between [ReadStartPosition] and its protobuf form.
 public final class StartPositionProtos {

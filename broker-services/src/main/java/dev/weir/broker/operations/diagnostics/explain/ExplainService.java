@@ -41,12 +41,12 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.Partition;
-import dev.weir.replica.core.BlockingTransaction;
-import dev.weir.replica.core.FlushActivity;
-import dev.weir.replica.core.LogBounds;
-import dev.weir.replica.core.NotLeaderHint;
-import dev.weir.replica.core.OffsetInspection;
-import dev.weir.replica.core.ReplicaDiagnostics;
+import dev.weir.replica.core.fetch.LogBounds;
+import dev.weir.replica.core.fetch.OffsetInspection;
+import dev.weir.replica.core.partition.NotLeaderHint;
+import dev.weir.replica.core.status.FlushActivity;
+import dev.weir.replica.core.status.ReplicaDiagnostics;
+import dev.weir.replica.core.transaction.BlockingTransaction;
 import dev.weir.time.Clock;
 
 import java.util.HashMap;

@@ -10,7 +10,7 @@ import dev.weir.broker.operations.diagnostics.status.core.GroupLag;
 import dev.weir.broker.operations.diagnostics.status.core.GroupLag.RecordPosition;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.replica.Partition;
-import dev.weir.replica.core.OffsetInspection;
+import dev.weir.replica.core.fetch.OffsetInspection;
 import dev.weir.replica.storage.PartitionRegistry;
 
 import java.util.LinkedHashMap;

@@ -15,7 +15,7 @@ import dev.weir.broker.service.admin.wire.ElectionPreviewCodec;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.Partition;
-import dev.weir.replica.core.LogTail;
+import dev.weir.replica.core.replication.LogTail;
 import dev.weir.time.Clock;
 
 import java.util.ArrayList;

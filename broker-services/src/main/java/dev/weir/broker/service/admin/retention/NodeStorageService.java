@@ -11,8 +11,8 @@ import dev.weir.broker.service.admin.wire.NodeStorageCodec;
 import dev.weir.common.RemoteLogState;
 import dev.weir.log.segment.SegmentInfo;
 import dev.weir.replica.ListOffsetsOutcome;
-import dev.weir.replica.core.IsolationLevel;
-import dev.weir.replica.core.OffsetQuery;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.fetch.OffsetQuery;
 import dev.weir.replica.storage.DataDirectories;
 
 import java.util.List;

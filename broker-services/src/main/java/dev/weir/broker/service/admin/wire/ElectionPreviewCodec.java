@@ -13,7 +13,7 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.admin.loss.core.UncleanElectionPreview;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.epoch.LeaderEpochHistory;
-import dev.weir.replica.core.LogTail;
+import dev.weir.replica.core.replication.LogTail;
 
 import java.util.HashMap;
 import java.util.List;

@@ -12,10 +12,10 @@ import dev.weir.replica.FetchParams;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.Partition;
 import dev.weir.replica.ProduceParams;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.IsolationLevel;
-import dev.weir.replica.core.OffsetQuery;
-import dev.weir.replica.core.ProduceOutcome;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.fetch.OffsetQuery;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceOutcome;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

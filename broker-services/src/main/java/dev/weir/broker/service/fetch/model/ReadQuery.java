@@ -5,7 +5,7 @@ import dev.weir.broker.cluster.routing.model.ReadStartPosition;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.service.fetch.filter.FilterSpec;
-import dev.weir.replica.core.IsolationLevel;
+import dev.weir.replica.core.fetch.IsolationLevel;
 
 import java.util.List;
 import java.util.Optional;

@@ -9,7 +9,7 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.client.net.ActivityInterceptor;
 import dev.weir.client.net.TransferProgress;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.core.IsolationLevel;
+import dev.weir.replica.core.fetch.IsolationLevel;
 import dev.weir.time.Clock;
 
 import io.grpc.CallOptions;

@@ -19,7 +19,7 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.fetch.model.ReadBounds;
 import dev.weir.client.net.SingleCopyMarshaller;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.core.IsolationLevel;
+import dev.weir.replica.core.fetch.IsolationLevel;
 
 import io.grpc.CallOptions;
 import io.grpc.MethodDescriptor;

@@ -5,7 +5,7 @@ import dev.weir.broker.service.coordinator.runtime.core.CoordinatorShard;
 import dev.weir.broker.service.coordinator.runtime.core.CoordinatorTimestamp;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.limits.ResourceOwner;
-import dev.weir.replica.core.TransactionMessage;
+import dev.weir.replica.core.transaction.TransactionMessage;
 
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -14,7 +14,7 @@ import dev.weir.common.limits.ResourceUsage;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ConfigsImage;
-import dev.weir.replica.core.TransactionMessage;
+import dev.weir.replica.core.transaction.TransactionMessage;
 
 import org.jspecify.annotations.Nullable;
 

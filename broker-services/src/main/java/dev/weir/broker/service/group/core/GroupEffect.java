@@ -7,8 +7,8 @@ import dev.weir.broker.service.group.classic.core.ClassicResponse;
 import dev.weir.broker.service.group.share.core.ShareResult;
 import dev.weir.broker.service.group.share.core.ShareTask;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.core.TransactionMessage;
-import dev.weir.replica.core.TransactionRejection;
+import dev.weir.replica.core.transaction.TransactionMessage;
+import dev.weir.replica.core.transaction.TransactionRejection;
 
 import java.util.List;
 import java.util.Map;

@@ -4,8 +4,8 @@ package dev.weir.broker.service.group.core;
 import dev.weir.broker.service.group.classic.core.ClassicRequest;
 import dev.weir.broker.service.group.share.core.ShareEvent;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.core.ProducerIdentity;
-import dev.weir.replica.core.TransactionMessage;
+import dev.weir.replica.core.transaction.ProducerIdentity;
+import dev.weir.replica.core.transaction.TransactionMessage;
 
 import java.util.Map;
 import java.util.Optional;

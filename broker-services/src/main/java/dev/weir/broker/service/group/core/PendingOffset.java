@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.core;
 
-import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.transaction.ProducerIdentity;
 
 /// A consumer offset for one partition, sent in a transaction that has not ended yet. If the
 /// transaction commits, this becomes the group's committed offset, unless an offset that was sent

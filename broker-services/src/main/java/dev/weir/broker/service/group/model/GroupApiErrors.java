@@ -9,7 +9,7 @@ import dev.weir.broker.service.group.core.CommittedOffset;
 import dev.weir.broker.service.group.core.GroupError;
 import dev.weir.broker.service.group.core.GroupMemoryBudget;
 import dev.weir.common.validation.GroupIdValidator;
-import dev.weir.replica.core.TransactionRejection;
+import dev.weir.replica.core.transaction.TransactionRejection;
 
 /// Validates the fields of consumer group requests and builds the API errors for group operations.
 public final class GroupApiErrors {

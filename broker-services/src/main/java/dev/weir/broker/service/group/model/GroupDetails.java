@@ -8,7 +8,7 @@ import dev.weir.broker.service.group.core.GroupSubscription;
 import dev.weir.broker.service.group.core.GroupSummary;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.replica.core.LogBounds;
+import dev.weir.replica.core.fetch.LogBounds;
 
 import org.jspecify.annotations.Nullable;
 

@@ -2,7 +2,7 @@
 package dev.weir.broker.service.group.model;
 
 import dev.weir.broker.service.group.classic.core.ClassicRequest.MemberIdentity;
-import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.transaction.ProducerIdentity;
 
 import java.util.List;
 

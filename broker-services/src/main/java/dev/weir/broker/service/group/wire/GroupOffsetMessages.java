@@ -13,7 +13,7 @@ import dev.weir.broker.service.group.model.FetchedOffset;
 import dev.weir.broker.service.group.model.SkipAcknowledgement;
 import dev.weir.broker.service.group.model.TransactionalOffsetCommit;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.transaction.ProducerIdentity;
 
 import java.util.List;
 import java.util.Map;

@@ -26,7 +26,7 @@ import dev.weir.broker.service.group.core.SkippedRange;
 import dev.weir.broker.service.group.core.TopicSelector;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.limits.ResourceOwner;
-import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.transaction.ProducerIdentity;
 
 import org.jspecify.annotations.Nullable;
 

@@ -9,7 +9,7 @@ import dev.weir.record.Compression;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordFormatException;
 import dev.weir.record.RecordScanner;
-import dev.weir.replica.core.ProduceOutcome;
+import dev.weir.replica.core.produce.ProduceOutcome;
 import dev.weir.schema.InvalidDataException;
 import dev.weir.schema.SchemaType;
 import dev.weir.schema.WorkBudget;

@@ -7,7 +7,7 @@ import dev.weir.api.v1.ConditionalRecords;
 import dev.weir.api.v1.LastReadRecord;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
-import dev.weir.replica.core.ProduceCondition;
+import dev.weir.replica.core.produce.ProduceCondition;
 
 /// Converts the condition of an append from and to its gRPC message. Stateless.
 ///

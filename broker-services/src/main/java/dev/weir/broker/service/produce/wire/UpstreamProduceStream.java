@@ -5,9 +5,9 @@ import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.ProduceCondition;
-import dev.weir.replica.core.ProduceReceipt;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceCondition;
+import dev.weir.replica.core.produce.ProduceReceipt;
 
 import org.jspecify.annotations.Nullable;
 

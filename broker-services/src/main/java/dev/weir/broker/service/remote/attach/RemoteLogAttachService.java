@@ -26,8 +26,8 @@ import dev.weir.remote.format.ObjectKind;
 import dev.weir.remote.format.PartitionKeys;
 import dev.weir.remote.format.RemoteFormatException;
 import dev.weir.remote.store.ObjectStoreException;
-import dev.weir.replica.core.IsolationLevel;
-import dev.weir.replica.core.OffsetQuery;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.fetch.OffsetQuery;
 
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;

@@ -8,7 +8,7 @@ import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
 import dev.weir.replica.Partition;
 import dev.weir.replica.TierStatus;
-import dev.weir.replica.core.IsolationLevel;
+import dev.weir.replica.core.fetch.IsolationLevel;
 
 import org.jspecify.annotations.Nullable;
 

@@ -37,10 +37,10 @@ import dev.weir.record.Compression;
 import dev.weir.record.Record;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.record.RecordBatchFormat;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.IsolationLevel;
-import dev.weir.replica.core.OffsetQuery;
-import dev.weir.replica.core.ProduceReceipt;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.fetch.OffsetQuery;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceReceipt;
 import dev.weir.time.Clock;
 
 import java.nio.ByteBuffer;

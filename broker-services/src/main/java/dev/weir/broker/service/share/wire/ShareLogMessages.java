@@ -18,8 +18,8 @@ import dev.weir.broker.service.share.model.PartitionBatches;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.record.RecordBatch;
-import dev.weir.replica.core.IsolationLevel;
-import dev.weir.replica.core.OffsetQuery;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.fetch.OffsetQuery;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -2,8 +2,8 @@
 package dev.weir.broker.service.transaction.core;
 
 import dev.weir.broker.service.transaction.core.TransactionState.Phase;
-import dev.weir.replica.core.TransactionMessage;
-import dev.weir.replica.core.TransactionRejection;
+import dev.weir.replica.core.transaction.TransactionMessage;
+import dev.weir.replica.core.transaction.TransactionRejection;
 
 import java.util.Optional;
 import java.util.OptionalLong;

@@ -4,8 +4,8 @@ package dev.weir.broker.service.transaction.core;
 import dev.weir.broker.service.transaction.core.TransactionState.LastEnd;
 import dev.weir.broker.service.transaction.core.TransactionState.Phase;
 import dev.weir.common.feature.FeatureLevels;
-import dev.weir.replica.core.TransactionMessage;
-import dev.weir.replica.core.TransactionRejection;
+import dev.weir.replica.core.transaction.TransactionMessage;
+import dev.weir.replica.core.transaction.TransactionRejection;
 
 import java.util.Optional;
 import java.util.OptionalLong;

@@ -3,9 +3,9 @@ package dev.weir.broker.service.transaction.core;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.limits.ResourceOwner;
-import dev.weir.replica.core.OutcomeRun;
-import dev.weir.replica.core.ParticipantRegistration;
-import dev.weir.replica.core.TransactionMessage;
+import dev.weir.replica.core.transaction.OutcomeRun;
+import dev.weir.replica.core.transaction.ParticipantRegistration;
+import dev.weir.replica.core.transaction.TransactionMessage;
 
 import org.jspecify.annotations.Nullable;
 

@@ -2,7 +2,7 @@
 package dev.weir.broker.service.transaction.core;
 
 import dev.weir.common.limits.ResourceOwner;
-import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.transaction.ProducerIdentity;
 
 import java.util.Optional;
 import java.util.UUID;

@@ -7,9 +7,9 @@ import dev.weir.broker.service.coordinator.runtime.core.ReferencedTopics;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.log.producer.ProducerOwner;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.replica.core.TransactionMessage;
-import dev.weir.replica.core.TransactionRejection;
-import dev.weir.replica.core.TransactionalProducerIds;
+import dev.weir.replica.core.transaction.TransactionMessage;
+import dev.weir.replica.core.transaction.TransactionRejection;
+import dev.weir.replica.core.transaction.TransactionalProducerIds;
 
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

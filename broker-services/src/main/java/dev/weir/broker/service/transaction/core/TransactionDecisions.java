@@ -3,9 +3,9 @@ package dev.weir.broker.service.transaction.core;
 
 import dev.weir.broker.service.transaction.core.TransactionState.LastEnd;
 import dev.weir.broker.service.transaction.core.TransactionState.Phase;
-import dev.weir.replica.core.OutcomeRun;
-import dev.weir.replica.core.ProducerIdentity;
-import dev.weir.replica.core.TransactionMessage;
+import dev.weir.replica.core.transaction.OutcomeRun;
+import dev.weir.replica.core.transaction.ProducerIdentity;
+import dev.weir.replica.core.transaction.TransactionMessage;
 
 import java.util.Optional;
 import java.util.OptionalLong;

@@ -2,8 +2,8 @@
 package dev.weir.broker.service.transaction.core;
 
 import dev.weir.broker.service.coordinator.runtime.core.CoordinatorShard;
-import dev.weir.replica.core.ProducerIdentity;
-import dev.weir.replica.core.TransactionMessage;
+import dev.weir.replica.core.transaction.ProducerIdentity;
+import dev.weir.replica.core.transaction.TransactionMessage;
 
 /// A response or message that the transaction coordinator wants to send. It is delivered only after
 /// all records that the coordinator wrote before it are committed.

@@ -3,8 +3,8 @@ package dev.weir.broker.service.transaction.core;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.limits.ResourceOwner;
-import dev.weir.replica.core.ProducerIdentity;
-import dev.weir.replica.core.TransactionMessage;
+import dev.weir.replica.core.transaction.ProducerIdentity;
+import dev.weir.replica.core.transaction.TransactionMessage;
 
 import java.util.List;
 import java.util.Optional;

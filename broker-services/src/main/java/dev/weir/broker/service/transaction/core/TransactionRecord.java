@@ -2,7 +2,7 @@
 package dev.weir.broker.service.transaction.core;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.core.ParticipantRegistration;
+import dev.weir.replica.core.transaction.ParticipantRegistration;
 
 /// A record of `__transaction_state`. A record replaces all earlier records with the same [Key].
 public sealed interface TransactionRecord {

@@ -9,9 +9,9 @@ import dev.weir.common.limits.ResourceOwner;
 import dev.weir.common.limits.ResourceUsage;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.replica.core.ParticipantRegistration;
-import dev.weir.replica.core.TransactionMessage;
-import dev.weir.replica.core.TransactionRejection;
+import dev.weir.replica.core.transaction.ParticipantRegistration;
+import dev.weir.replica.core.transaction.TransactionMessage;
+import dev.weir.replica.core.transaction.TransactionRejection;
 
 import org.jspecify.annotations.Nullable;
 

@@ -2,8 +2,8 @@
 package dev.weir.broker.service.transaction.core;
 
 import dev.weir.common.limits.ResourceOwner;
-import dev.weir.replica.core.OutcomeRun;
-import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.transaction.OutcomeRun;
+import dev.weir.replica.core.transaction.ProducerIdentity;
 
 import java.util.ArrayList;
 import java.util.HashSet;

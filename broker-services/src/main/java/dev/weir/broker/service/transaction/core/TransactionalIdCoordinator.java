@@ -3,9 +3,9 @@ package dev.weir.broker.service.transaction.core;
 
 import dev.weir.broker.service.transaction.core.TransactionState.Phase;
 import dev.weir.common.limits.ResourceOwner;
-import dev.weir.replica.core.ProducerIdentity;
-import dev.weir.replica.core.TransactionMessage;
-import dev.weir.replica.core.TransactionRejection;
+import dev.weir.replica.core.transaction.ProducerIdentity;
+import dev.weir.replica.core.transaction.TransactionMessage;
+import dev.weir.replica.core.transaction.TransactionRejection;
 
 import java.util.ArrayList;
 import java.util.List;

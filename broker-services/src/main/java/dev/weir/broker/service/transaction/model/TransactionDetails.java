@@ -4,7 +4,7 @@ package dev.weir.broker.service.transaction.model;
 import dev.weir.broker.service.transaction.core.TransactionSnapshot;
 import dev.weir.broker.service.transaction.core.TransactionState;
 import dev.weir.common.StableConstants;
-import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.transaction.ProducerIdentity;
 
 import java.util.List;
 import java.util.OptionalLong;

@@ -14,9 +14,9 @@ import dev.weir.broker.service.produce.ProduceSession;
 import dev.weir.broker.service.produce.encoding.EncodedRecords;
 import dev.weir.broker.service.produce.encoding.KeyAndValue;
 import dev.weir.broker.service.transaction.core.TransactionResult;
-import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.ProduceReceipt;
-import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.produce.Acks;
+import dev.weir.replica.core.produce.ProduceReceipt;
+import dev.weir.replica.core.transaction.ProducerIdentity;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
 

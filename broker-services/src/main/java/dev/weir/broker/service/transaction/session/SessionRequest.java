@@ -9,7 +9,7 @@ import dev.weir.broker.service.produce.encoding.KeyAndValue;
 import dev.weir.broker.service.produce.encoding.RecordSchemas;
 import dev.weir.broker.service.transaction.model.TransactionErrors;
 import dev.weir.record.Compression;
-import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.transaction.ProducerIdentity;
 
 import java.util.ArrayList;
 import java.util.List;

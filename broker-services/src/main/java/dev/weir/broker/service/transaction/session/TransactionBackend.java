@@ -5,7 +5,7 @@ import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.foundation.security.ResolvedTopic;
 import dev.weir.broker.service.produce.encoding.EncodedRecords;
 import dev.weir.broker.service.transaction.core.TransactionResult;
-import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.transaction.ProducerIdentity;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
 

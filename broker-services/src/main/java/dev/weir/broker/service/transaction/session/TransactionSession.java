@@ -6,7 +6,7 @@ import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.error.Failures;
 import dev.weir.broker.service.produce.encoding.EncodedRecords;
 import dev.weir.mailbox.SerialExecutor;
-import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.transaction.ProducerIdentity;
 
 import org.jspecify.annotations.Nullable;
 

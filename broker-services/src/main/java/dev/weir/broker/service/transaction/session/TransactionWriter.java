@@ -13,7 +13,7 @@ import dev.weir.record.Compression;
 import dev.weir.record.Murmur2;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.record.RecordBatchFormat;
-import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.transaction.ProducerIdentity;
 
 import org.jspecify.annotations.Nullable;
 

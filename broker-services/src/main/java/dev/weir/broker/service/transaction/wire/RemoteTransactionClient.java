@@ -19,7 +19,7 @@ import dev.weir.broker.service.transaction.model.TransactionDetails;
 import dev.weir.broker.service.transaction.model.TransactionErrors;
 import dev.weir.broker.service.transaction.model.TransactionFilter;
 import dev.weir.broker.service.transaction.model.TransactionListMemory;
-import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.transaction.ProducerIdentity;
 import dev.weir.time.Clock;
 
 import java.util.ArrayList;

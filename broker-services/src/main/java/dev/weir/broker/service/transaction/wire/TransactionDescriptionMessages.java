@@ -5,7 +5,7 @@ import dev.weir.api.v1.ListTransactionsResponse;
 import dev.weir.api.v1.TransactionDescription;
 import dev.weir.api.v1.TransactionState;
 import dev.weir.broker.service.transaction.model.TransactionDetails;
-import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.transaction.ProducerIdentity;
 
 import java.util.Arrays;
 import java.util.List;

@@ -9,7 +9,7 @@ import dev.weir.api.internal.v1.TransactionEnvelope;
 import dev.weir.api.internal.v1.TransactionEnvelopes;
 import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.foundation.security.RequestContext;
-import dev.weir.replica.core.TransactionMessage;
+import dev.weir.replica.core.transaction.TransactionMessage;
 import dev.weir.time.Clock;
 
 import io.grpc.stub.ClientCallStreamObserver;

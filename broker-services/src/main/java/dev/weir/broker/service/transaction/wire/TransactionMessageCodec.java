@@ -9,8 +9,8 @@ import dev.weir.api.internal.v1.TransactionOutcomes;
 import dev.weir.api.internal.v1.TransactionQuery;
 import dev.weir.api.internal.v1.TransactionQueryResponse;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.core.TransactionMessage;
-import dev.weir.replica.core.TransactionRejection;
+import dev.weir.replica.core.transaction.TransactionMessage;
+import dev.weir.replica.core.transaction.TransactionRejection;
 
 import java.util.Arrays;
 import java.util.Optional;

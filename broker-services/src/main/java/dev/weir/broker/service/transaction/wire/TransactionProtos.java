@@ -7,9 +7,9 @@ import dev.weir.api.internal.v1.TransactionPartition;
 import dev.weir.api.internal.v1.TransactionRegistration;
 import dev.weir.broker.foundation.net.TopicRefs;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.core.OutcomeRun;
-import dev.weir.replica.core.ParticipantRegistration;
-import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.transaction.OutcomeRun;
+import dev.weir.replica.core.transaction.ParticipantRegistration;
+import dev.weir.replica.core.transaction.ProducerIdentity;
 
 /// Protobuf conversions for values that the transaction coordinator uses in both its log records
 /// and its RPCs, such as a producer id and epoch. The schema is

@@ -18,8 +18,8 @@ import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
-import dev.weir.replica.core.NotLeaderHint;
-import dev.weir.replica.core.ProduceOutcome;
+import dev.weir.replica.core.partition.NotLeaderHint;
+import dev.weir.replica.core.produce.ProduceOutcome;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

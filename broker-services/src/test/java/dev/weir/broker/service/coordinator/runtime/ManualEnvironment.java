@@ -19,9 +19,9 @@ import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.Partition;
 import dev.weir.replica.ProduceListener;
 import dev.weir.replica.ProduceParams;
-import dev.weir.replica.core.Durability;
-import dev.weir.replica.core.ProduceOutcome;
-import dev.weir.replica.core.ProduceReceipt;
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.produce.ProduceOutcome;
+import dev.weir.replica.core.produce.ProduceReceipt;
 
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;

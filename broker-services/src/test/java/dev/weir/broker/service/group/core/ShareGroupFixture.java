@@ -31,8 +31,8 @@ import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
-import dev.weir.replica.core.LogTail;
-import dev.weir.replica.core.OffsetQuery;
+import dev.weir.replica.core.fetch.OffsetQuery;
+import dev.weir.replica.core.replication.LogTail;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;

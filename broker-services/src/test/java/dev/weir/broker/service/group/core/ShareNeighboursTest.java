@@ -23,7 +23,7 @@ import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.TopicCreated;
-import dev.weir.replica.core.LogTail;
+import dev.weir.replica.core.replication.LogTail;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -10,7 +10,7 @@ import dev.weir.broker.service.group.model.GroupDetails;
 import dev.weir.broker.service.group.model.GroupDetails.Member;
 import dev.weir.broker.service.group.model.GroupDetails.PartitionProgress;
 import dev.weir.broker.service.group.model.GroupProtocolInfo;
-import dev.weir.replica.core.LogBounds;
+import dev.weir.replica.core.fetch.LogBounds;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -20,7 +20,7 @@ import dev.weir.broker.service.group.core.OwnershipEpochs;
 import dev.weir.broker.service.group.core.PendingOffset;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.limits.ResourceOwner;
-import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.transaction.ProducerIdentity;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

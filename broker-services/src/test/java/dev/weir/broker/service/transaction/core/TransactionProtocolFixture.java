@@ -10,11 +10,11 @@ import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
-import dev.weir.replica.core.OutcomeRun;
-import dev.weir.replica.core.ProducerIdentity;
-import dev.weir.replica.core.TransactionMessage;
-import dev.weir.replica.core.TransactionParticipant;
-import dev.weir.replica.core.TransactionRejection;
+import dev.weir.replica.core.transaction.OutcomeRun;
+import dev.weir.replica.core.transaction.ProducerIdentity;
+import dev.weir.replica.core.transaction.TransactionMessage;
+import dev.weir.replica.core.transaction.TransactionParticipant;
+import dev.weir.replica.core.transaction.TransactionRejection;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -13,10 +13,10 @@ import static org.assertj.core.api.Assertions.entry;
 
 import dev.weir.broker.service.transaction.core.TransactionProtocolFixture.Leader;
 import dev.weir.common.feature.FeatureLevels;
-import dev.weir.replica.core.ProducerIdentity;
-import dev.weir.replica.core.TransactionMessage;
-import dev.weir.replica.core.TransactionRejection;
-import dev.weir.replica.core.TransactionalProducerIds;
+import dev.weir.replica.core.transaction.ProducerIdentity;
+import dev.weir.replica.core.transaction.TransactionMessage;
+import dev.weir.replica.core.transaction.TransactionRejection;
+import dev.weir.replica.core.transaction.TransactionalProducerIds;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

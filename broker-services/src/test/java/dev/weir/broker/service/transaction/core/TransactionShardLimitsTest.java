@@ -10,9 +10,9 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
-import dev.weir.replica.core.ParticipantRegistration;
-import dev.weir.replica.core.TransactionMessage;
-import dev.weir.replica.core.TransactionalProducerIds;
+import dev.weir.replica.core.transaction.ParticipantRegistration;
+import dev.weir.replica.core.transaction.TransactionMessage;
+import dev.weir.replica.core.transaction.TransactionalProducerIds;
 
 import org.junit.jupiter.api.Test;
 

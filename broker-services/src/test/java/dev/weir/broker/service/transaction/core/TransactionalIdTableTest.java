@@ -10,8 +10,8 @@ import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.FeatureLevelSet;
-import dev.weir.replica.core.ParticipantRegistration;
-import dev.weir.replica.core.TransactionMessage;
+import dev.weir.replica.core.transaction.ParticipantRegistration;
+import dev.weir.replica.core.transaction.TransactionMessage;
 
 import org.junit.jupiter.api.Test;
 

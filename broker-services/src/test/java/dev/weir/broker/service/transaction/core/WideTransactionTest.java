@@ -3,7 +3,7 @@ package dev.weir.broker.service.transaction.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.transaction.ProducerIdentity;
 
 import org.junit.jupiter.api.Test;
 

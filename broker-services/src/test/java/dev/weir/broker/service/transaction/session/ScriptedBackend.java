@@ -20,8 +20,8 @@ import dev.weir.broker.service.transaction.core.TransactionResult;
 import dev.weir.common.security.QuotaKey;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatch;
-import dev.weir.replica.core.ProducerIdentity;
-import dev.weir.replica.core.TransactionalProducerIds;
+import dev.weir.replica.core.transaction.ProducerIdentity;
+import dev.weir.replica.core.transaction.TransactionalProducerIds;
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
 

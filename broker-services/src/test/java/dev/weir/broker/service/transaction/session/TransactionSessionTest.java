@@ -12,7 +12,7 @@ import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.error.StreamErrors;
 import dev.weir.broker.foundation.limits.ApiLimits;
 import dev.weir.broker.foundation.limits.quota.QuotaEnforcer;
-import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.transaction.ProducerIdentity;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -11,12 +11,12 @@ import dev.weir.broker.service.transaction.core.TransactionRecord;
 import dev.weir.broker.service.transaction.core.TransactionState;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.limits.ResourceOwner;
-import dev.weir.replica.core.OutcomeRun;
-import dev.weir.replica.core.ParticipantRegistration;
-import dev.weir.replica.core.ProducerIdentity;
-import dev.weir.replica.core.TransactionMessage;
-import dev.weir.replica.core.TransactionRejection;
-import dev.weir.replica.core.TransactionalProducerIds;
+import dev.weir.replica.core.transaction.OutcomeRun;
+import dev.weir.replica.core.transaction.ParticipantRegistration;
+import dev.weir.replica.core.transaction.ProducerIdentity;
+import dev.weir.replica.core.transaction.TransactionMessage;
+import dev.weir.replica.core.transaction.TransactionRejection;
+import dev.weir.replica.core.transaction.TransactionalProducerIds;
 
 import org.junit.jupiter.api.Test;
 

@@ -8,8 +8,8 @@ import dev.weir.api.internal.v1.TransactionEnvelopes;
 import dev.weir.broker.foundation.config.Listener;
 import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.core.ParticipantRegistration;
-import dev.weir.replica.core.TransactionMessage;
+import dev.weir.replica.core.transaction.ParticipantRegistration;
+import dev.weir.replica.core.transaction.TransactionMessage;
 import dev.weir.time.Clock;
 
 import io.grpc.CallOptions;

@@ -6,7 +6,7 @@ import dev.weir.broker.service.coordinator.runtime.core.CoordinatorTimestamp;
 import dev.weir.broker.service.group.core.GroupSnapshot;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.replica.core.LogBounds;
+import dev.weir.replica.core.fetch.LogBounds;
 
 import java.util.Map;
 import java.util.Set;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.operations.diagnostics.explain.core;
 
-import dev.weir.replica.core.FlushActivity;
-import dev.weir.replica.core.ReplicaDiagnostics;
+import dev.weir.replica.core.status.FlushActivity;
+import dev.weir.replica.core.status.ReplicaDiagnostics;
 
 /// The result of querying a partition's leader for `weir explain`: its replication and disk state,
 /// or the reason why that is unavailable.

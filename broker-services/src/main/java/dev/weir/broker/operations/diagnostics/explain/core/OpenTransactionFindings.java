@@ -3,9 +3,9 @@ package dev.weir.broker.operations.diagnostics.explain.core;
 
 import dev.weir.broker.operations.diagnostics.explain.core.Finding.Measure;
 import dev.weir.common.text.DisplayText;
-import dev.weir.replica.core.BlockingTransaction;
-import dev.weir.replica.core.ReplicaDiagnostics;
-import dev.weir.replica.core.TransactionalProducerIds;
+import dev.weir.replica.core.status.ReplicaDiagnostics;
+import dev.weir.replica.core.transaction.BlockingTransaction;
+import dev.weir.replica.core.transaction.TransactionalProducerIds;
 
 import java.util.List;
 import java.util.Optional;

@@ -4,11 +4,11 @@ package dev.weir.broker.operations.diagnostics.explain.core;
 import dev.weir.broker.operations.diagnostics.explain.core.Finding.Measure;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.text.DisplayText;
-import dev.weir.replica.core.Durability;
-import dev.weir.replica.core.FlushActivity;
-import dev.weir.replica.core.ReplicaDiagnostics;
-import dev.weir.replica.core.ReplicaProgress;
-import dev.weir.replica.core.ReplicaRole;
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.partition.ReplicaRole;
+import dev.weir.replica.core.status.FlushActivity;
+import dev.weir.replica.core.status.ReplicaDiagnostics;
+import dev.weir.replica.core.status.ReplicaProgress;
 
 import java.util.ArrayList;
 import java.util.List;

@@ -3,8 +3,8 @@ package dev.weir.broker.operations.diagnostics.explain.core;
 
 import dev.weir.broker.operations.diagnostics.explain.core.Finding.Measure;
 import dev.weir.common.text.DisplayText;
-import dev.weir.replica.core.ReplicaDiagnostics;
-import dev.weir.replica.core.ReplicaProgress;
+import dev.weir.replica.core.status.ReplicaDiagnostics;
+import dev.weir.replica.core.status.ReplicaProgress;
 
 import java.util.List;
 import java.util.Optional;

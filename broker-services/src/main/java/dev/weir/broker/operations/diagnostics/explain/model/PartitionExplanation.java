@@ -4,8 +4,8 @@ package dev.weir.broker.operations.diagnostics.explain.model;
 import dev.weir.broker.operations.diagnostics.explain.core.Finding;
 import dev.weir.broker.service.admin.loss.core.UncleanElectionPreview;
 import dev.weir.metadata.record.PartitionState;
-import dev.weir.replica.core.OffsetInspection;
-import dev.weir.replica.core.ReplicaProgress;
+import dev.weir.replica.core.fetch.OffsetInspection;
+import dev.weir.replica.core.status.ReplicaProgress;
 
 import java.util.List;
 import java.util.Optional;

@@ -26,8 +26,8 @@ import dev.weir.common.RemoteLogState;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.ConfigResolver.Source;
 import dev.weir.metadata.record.PartitionState;
-import dev.weir.replica.core.OffsetInspection;
-import dev.weir.replica.core.ReplicaProgress;
+import dev.weir.replica.core.fetch.OffsetInspection;
+import dev.weir.replica.core.status.ReplicaProgress;
 
 import java.util.ArrayList;
 import java.util.Arrays;

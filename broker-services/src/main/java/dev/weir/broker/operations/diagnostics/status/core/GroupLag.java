@@ -5,7 +5,7 @@ import dev.weir.broker.operations.diagnostics.status.core.NodeReport.GroupReport
 import dev.weir.broker.operations.diagnostics.status.core.NodeReport.LedPartition;
 import dev.weir.broker.service.group.core.GroupSummary;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.core.LogBounds;
+import dev.weir.replica.core.fetch.LogBounds;
 
 import org.jspecify.annotations.Nullable;
 

@@ -3,7 +3,7 @@ package dev.weir.broker.service.admin.loss.core;
 
 import dev.weir.metadata.controller.core.ControllerCommand.LogEnd;
 import dev.weir.metadata.record.PartitionState;
-import dev.weir.replica.core.LogTail;
+import dev.weir.replica.core.replication.LogTail;
 
 import java.util.Comparator;
 import java.util.List;

@@ -4,7 +4,7 @@ package dev.weir.broker.service.group.share.core;
 import dev.weir.common.RecoveredLeaderEpochs;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.epoch.LeaderEpochHistory.EpochEnd;
-import dev.weir.replica.core.LogTail;
+import dev.weir.replica.core.replication.LogTail;
 
 import java.util.Optional;
 import java.util.function.IntFunction;

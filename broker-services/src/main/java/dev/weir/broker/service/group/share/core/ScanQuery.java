@@ -2,8 +2,8 @@
 package dev.weir.broker.service.group.share.core;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.core.IsolationLevel;
-import dev.weir.replica.core.OffsetQuery;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.fetch.OffsetQuery;
 
 import java.util.Optional;
 

@@ -3,8 +3,8 @@ package dev.weir.broker.service.group.share.core;
 
 import dev.weir.common.config.ConfigKey;
 import dev.weir.common.config.GroupConfigKeys;
-import dev.weir.replica.core.IsolationLevel;
-import dev.weir.replica.core.OffsetQuery;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.fetch.OffsetQuery;
 
 import java.util.Map;
 import java.util.Objects;

@@ -6,8 +6,8 @@ import dev.weir.broker.service.group.share.core.ShareRecord.Status;
 import dev.weir.broker.service.group.share.core.ShareResult.RecordState;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.record.PartitionState;
-import dev.weir.replica.core.IsolationLevel;
-import dev.weir.replica.core.OffsetQuery;
+import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.fetch.OffsetQuery;
 
 import java.util.Optional;
 import java.util.OptionalLong;

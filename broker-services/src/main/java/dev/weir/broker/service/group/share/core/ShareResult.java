@@ -2,7 +2,7 @@
 package dev.weir.broker.service.group.share.core;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.core.IsolationLevel;
+import dev.weir.replica.core.fetch.IsolationLevel;
 
 import java.util.List;
 import java.util.Map;

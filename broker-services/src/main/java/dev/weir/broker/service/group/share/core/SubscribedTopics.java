@@ -6,7 +6,7 @@ import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.Limit;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.Totals;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.TopicImage;
-import dev.weir.replica.core.IsolationLevel;
+import dev.weir.replica.core.fetch.IsolationLevel;
 
 import org.jspecify.annotations.Nullable;
 

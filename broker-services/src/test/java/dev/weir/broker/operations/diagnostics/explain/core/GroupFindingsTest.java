@@ -13,7 +13,7 @@ import dev.weir.broker.service.group.core.TransactionFixture;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.config.ConfigResolver.Source;
-import dev.weir.replica.core.LogBounds;
+import dev.weir.replica.core.fetch.LogBounds;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

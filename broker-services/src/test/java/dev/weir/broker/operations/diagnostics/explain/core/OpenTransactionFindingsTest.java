@@ -3,9 +3,9 @@ package dev.weir.broker.operations.diagnostics.explain.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.replica.core.BlockingTransaction;
-import dev.weir.replica.core.OffsetInspection;
-import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.fetch.OffsetInspection;
+import dev.weir.replica.core.transaction.BlockingTransaction;
+import dev.weir.replica.core.transaction.ProducerIdentity;
 
 import org.junit.jupiter.api.Test;
 

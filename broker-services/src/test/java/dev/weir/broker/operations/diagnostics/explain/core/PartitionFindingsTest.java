@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.operations.diagnostics.explain.core.Finding.Measure;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.config.ConfigResolver.Source;
-import dev.weir.replica.core.Durability;
-import dev.weir.replica.core.FlushActivity;
-import dev.weir.replica.core.ReplicaRole;
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.partition.ReplicaRole;
+import dev.weir.replica.core.status.FlushActivity;
 
 import org.junit.jupiter.api.Test;
 

@@ -18,12 +18,12 @@ import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
-import dev.weir.replica.core.BlockingTransaction;
-import dev.weir.replica.core.Durability;
-import dev.weir.replica.core.FlushActivity;
-import dev.weir.replica.core.ReplicaDiagnostics;
-import dev.weir.replica.core.ReplicaProgress;
-import dev.weir.replica.core.ReplicaRole;
+import dev.weir.replica.core.partition.Durability;
+import dev.weir.replica.core.partition.ReplicaRole;
+import dev.weir.replica.core.status.FlushActivity;
+import dev.weir.replica.core.status.ReplicaDiagnostics;
+import dev.weir.replica.core.status.ReplicaProgress;
+import dev.weir.replica.core.transaction.BlockingTransaction;
 
 import java.util.ArrayList;
 import java.util.List;

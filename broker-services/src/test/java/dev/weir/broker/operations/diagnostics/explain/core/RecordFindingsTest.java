@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.operations.diagnostics.explain.core.Finding.Measure;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.config.ConfigResolver.Source;
-import dev.weir.replica.core.OffsetInspection;
+import dev.weir.replica.core.fetch.OffsetInspection;
 
 import org.junit.jupiter.api.Test;
 

@@ -8,7 +8,7 @@ import dev.weir.broker.service.admin.loss.core.UncleanElectionPreview.NodeDown;
 import dev.weir.broker.service.admin.loss.core.UncleanElectionPreview.Replica;
 import dev.weir.broker.service.admin.loss.core.UncleanElectionPreview.Reported;
 import dev.weir.log.epoch.LeaderEpochHistory;
-import dev.weir.replica.core.LogTail;
+import dev.weir.replica.core.replication.LogTail;
 
 import org.junit.jupiter.api.Test;
 
