@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.ShutdownSequence.Component;
 import dev.weir.broker.cluster.formation.ClusterIdChangedException;
 import dev.weir.broker.cluster.lifecycle.DuplicateNodeMarker;
 import dev.weir.broker.cluster.lifecycle.RegistrationException;
@@ -15,6 +14,11 @@ import dev.weir.broker.foundation.net.EventLoops;
 import dev.weir.broker.foundation.problem.NodeProblemRegistry;
 import dev.weir.broker.foundation.security.Authenticator;
 import dev.weir.broker.foundation.security.Authorizer;
+import dev.weir.broker.node.NodeContext;
+import dev.weir.broker.node.NodeDirectories;
+import dev.weir.broker.node.ShutdownSequence.Component;
+import dev.weir.broker.node.StartupErrors;
+import dev.weir.broker.node.wiring.SchemaWiring;
 import dev.weir.broker.service.share.model.ShareServices;
 import dev.weir.broker.service.transaction.TransactionService;
 import dev.weir.log.disk.RealDisk;
@@ -48,7 +52,7 @@ import java.util.concurrent.TimeoutException;
 /// ```
 ///
 /// Startup is divided into phases. Each phase is a record of the components that it has started,
-/// and receives the earlier phases that it depends on. [ShutdownSequence] defines the order in
+/// and receives the earlier phases that it depends on. `ShutdownSequence` defines the order in
 /// which the components are closed.
 ///
 /// [#start] and [#close] both block, and each may be called from any thread.

@@ -1,13 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.ShutdownSequence.Component;
 import dev.weir.broker.cluster.controller.IncarnationProbe;
 import dev.weir.broker.foundation.limits.NodeProbes;
 import dev.weir.broker.foundation.problem.RejectedRegistrationReporter;
 import dev.weir.broker.foundation.security.Authenticator;
 import dev.weir.broker.foundation.security.authn.AuthenticationService;
 import dev.weir.broker.grpc.GrpcServer;
+import dev.weir.broker.node.NodeContext;
+import dev.weir.broker.node.ShutdownSequence.Component;
+import dev.weir.broker.node.listeners.EmbeddedConsole;
+import dev.weir.broker.node.listeners.NodeListeners;
+import dev.weir.broker.node.quorum.NodeMetadataAccess;
+import dev.weir.broker.node.wiring.LimitWiring;
+import dev.weir.broker.node.wiring.ServiceWiring;
 import dev.weir.replica.storage.DataDirectories;
 
 import io.grpc.ServerInterceptors;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.ShutdownSequence.Component;
 import dev.weir.broker.cluster.lifecycle.DataRollbackDetector;
 import dev.weir.broker.cluster.overload.StallMonitor;
 import dev.weir.broker.cluster.peertls.PeerSecurity;
@@ -9,6 +8,11 @@ import dev.weir.broker.foundation.limits.request.RequestScheduler;
 import dev.weir.broker.foundation.metadata.DirectoryOriginCheck;
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.net.EventLoops;
+import dev.weir.broker.node.NodeContext;
+import dev.weir.broker.node.ShutdownSequence.Component;
+import dev.weir.broker.node.gauges.NodeGauges;
+import dev.weir.broker.node.quorum.NodeMetadataAccess;
+import dev.weir.broker.node.replicas.CatchUpThrottleUpdater;
 import dev.weir.log.producer.ProducerStateBudget;
 import dev.weir.metadata.timing.PauseDetector;
 import dev.weir.replica.storage.DataDirectories;

@@ -5,6 +5,8 @@ import dev.weir.broker.cluster.formation.ClusterIdChangedException;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.problem.core.Severity;
+import dev.weir.broker.node.BrokerStartException;
+import dev.weir.broker.node.NodeDirectories;
 import dev.weir.diskspace.DiskSpace;
 import dev.weir.log.DirectoryShortage;
 import dev.weir.log.disk.Disk;

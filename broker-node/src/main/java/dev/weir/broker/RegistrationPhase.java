@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.ShutdownSequence.Component;
 import dev.weir.broker.cluster.lifecycle.BrokerLifecycleManager;
 import dev.weir.broker.cluster.lifecycle.core.BrokerLifecycle;
 import dev.weir.broker.cluster.lifecycle.core.LifecycleSettings;
@@ -12,6 +11,11 @@ import dev.weir.broker.foundation.metadata.ReplicaAssignmentApplier;
 import dev.weir.broker.foundation.metadata.ReplicaLimitReporter;
 import dev.weir.broker.foundation.metadata.TopicDefaultsReporter;
 import dev.weir.broker.memory.MemoryLimits;
+import dev.weir.broker.node.ComponentConfigs;
+import dev.weir.broker.node.NodeContext;
+import dev.weir.broker.node.ShutdownSequence.Component;
+import dev.weir.broker.node.replicas.FileRetentionCheck;
+import dev.weir.broker.node.replicas.ReplicaMetadataPublisher;
 import dev.weir.broker.service.admin.retention.RetentionWarningMonitor;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.image.ClusterImage;

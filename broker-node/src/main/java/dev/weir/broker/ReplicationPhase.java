@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.ShutdownSequence.Component;
 import dev.weir.broker.cluster.replication.ReplicationTransport;
 import dev.weir.broker.dns.PeerDnsPrefetcher;
 import dev.weir.broker.foundation.metadata.MetadataSource;
@@ -9,6 +8,10 @@ import dev.weir.broker.foundation.net.NodeChannels;
 import dev.weir.broker.foundation.net.PeerChannels;
 import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.foundation.net.PeerEncryption;
+import dev.weir.broker.node.NodeContext;
+import dev.weir.broker.node.ShutdownSequence.Component;
+import dev.weir.broker.node.replicas.IncarnationWatcher;
+import dev.weir.broker.node.replicas.ReplicationTransportFactory;
 import dev.weir.broker.service.admin.wire.StoredBatchFetcher;
 import dev.weir.broker.service.catalog.LeadershipConfirmer;
 import dev.weir.broker.service.catalog.wire.MetadataPeers;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.ShutdownSequence.Component;
 import dev.weir.broker.cluster.overload.StallMonitor;
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.metadata.ProducerIdAllocator;
@@ -9,6 +8,14 @@ import dev.weir.broker.foundation.metrics.NodeMetric;
 import dev.weir.broker.foundation.net.PeerChannels;
 import dev.weir.broker.foundation.security.Authorizer;
 import dev.weir.broker.memory.MemoryLimits;
+import dev.weir.broker.node.BuildInfo;
+import dev.weir.broker.node.ComponentConfigs;
+import dev.weir.broker.node.NodeContext;
+import dev.weir.broker.node.ShutdownSequence.Component;
+import dev.weir.broker.node.gauges.NodeGauges;
+import dev.weir.broker.node.wiring.AuthorizationWiring;
+import dev.weir.broker.node.wiring.LimitWiring;
+import dev.weir.broker.node.wiring.ServiceWiring;
 import dev.weir.broker.service.admin.retention.CompactionProblem;
 import dev.weir.broker.service.admin.retention.RetentionWarningMonitor;
 import dev.weir.broker.service.catalog.ServerIdentity;

@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.ShutdownSequence.Component;
 import dev.weir.broker.cluster.lifecycle.ControllerRequestRelay;
 import dev.weir.broker.cluster.replication.DeferredReplicaLinks;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.memory.MemoryLimits;
+import dev.weir.broker.node.ComponentConfigs;
+import dev.weir.broker.node.NodeContext;
+import dev.weir.broker.node.ShutdownSequence.Component;
+import dev.weir.broker.node.replicas.DeferredRemoteReader;
+import dev.weir.broker.node.replicas.DeferredTransactionChannel;
 import dev.weir.log.producer.ProducerStateBudget;
 import dev.weir.metadata.timing.PauseDetector;
 import dev.weir.replica.KeyHashMemory;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
-import dev.weir.broker.BuildInfo;
 import dev.weir.broker.foundation.config.BrokerConfigKey;
+import dev.weir.broker.node.BuildInfo;
 import dev.weir.cli.backup.BackupCommand;
 import dev.weir.cli.bench.BenchCommand;
 import dev.weir.cli.cert.CertCommand;

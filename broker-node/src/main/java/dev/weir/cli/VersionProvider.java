@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
-import dev.weir.broker.BuildInfo;
+import dev.weir.broker.node.BuildInfo;
 
 import picocli.CommandLine.IVersionProvider;
 

@@ -170,7 +170,7 @@ class BrokerArchitectureTest {
     void servicesSeeWireMessagesOnlyInCodecs() {
         assertNoAccess(
                 not(ADAPTERS)
-                        .and(not(resideInAPackage("dev.weir.broker")))
+                        .and(not(resideInAnyPackage("dev.weir.broker", "dev.weir.broker.node..")))
                         .and(not(resideInAnyPackage(WIRE_PACKAGES))),
                 resideInAnyPackage(
                                 "dev.weir.api..",

@@ -3,6 +3,8 @@ package dev.weir.broker;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.broker.node.StartupErrors;
+
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 

@@ -18,6 +18,7 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.TestCallers;
 import dev.weir.broker.grpc.InProcessGrpcServer;
 import dev.weir.broker.grpc.fetch.FetchGrpcHandler;
+import dev.weir.broker.node.wiring.StreamMarshallerBindings;
 import dev.weir.broker.service.fetch.TestFetchService;
 import dev.weir.log.segment.LogSlice;
 import dev.weir.replica.FetchListener;

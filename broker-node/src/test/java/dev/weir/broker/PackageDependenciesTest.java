@@ -36,7 +36,8 @@ class PackageDependenciesTest {
             List.of("foundation", "cluster", "service", "operations");
 
     /// Maps each package, by the last part of its name, to the packages that it may depend on. A
-    /// subpackage without a row belongs to its parent. The root package wires all of them together.
+    /// subpackage without a row belongs to its parent. The root package and `node` wire them
+    /// together.
     private static final Map<String, Set<String>> ALLOWED_DEPENDENCIES =
             rows(
                     // Base packages.
@@ -95,7 +96,7 @@ class PackageDependenciesTest {
                             + " net problem routing security share GRPC",
                     "health: admin explain group metadata problem security status",
                     "reassignment: admin error explain metadata net security status GRPC",
-                    // Parts of the node that only the root package uses.
+                    // Parts of the node that only its start-up uses.
                     "broker.memory: config remote coordinator group grpc limits net",
                     "monitoring: console error limits metrics security",
                     // Protocol adapters.
@@ -143,6 +144,19 @@ class PackageDependenciesTest {
     }
 
     @Test
+    void noServiceOrAdapterDependsOnTheStartUp() {
+        var dependencies =
+                BrokerArchitectureTest.CLASSES.stream()
+                        .filter(each -> !rowOf(each).isEmpty())
+                        .flatMap(each -> each.getDirectDependenciesFromSelf().stream());
+
+        assertThat(dependencies)
+                .isNotEmpty()
+                .filteredOn(each -> pathOf(each.getTargetClass()).getFirst().equals("node"))
+                .isEmpty();
+    }
+
+    @Test
     void layersDependOnlyOnLowerLayers() {
         var dependencies =
                 BrokerArchitectureTest.CLASSES.stream()
@@ -180,6 +194,9 @@ class PackageDependenciesTest {
     /// Returns the name of the class's row, or an empty string if it needs none.
     private static String rowOf(JavaClass each) {
         var path = pathOf(each);
+        if (path.getFirst().equals("node")) {
+            return "";
+        }
         if (layerOf(each) < 0) {
             // The longer name distinguishes `broker.memory` from `limits.memory`.
             var qualified = "broker." + path.getFirst();

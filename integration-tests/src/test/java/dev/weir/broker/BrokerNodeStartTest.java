@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.broker.foundation.config.BrokerConfigKey;
+import dev.weir.broker.node.BrokerStartException;
 import dev.weir.common.config.ConfigKey;
 import dev.weir.common.config.ConfigKeys;
 

@@ -8,6 +8,7 @@ import dev.weir.broker.cluster.lifecycle.DuplicateNodeMarker;
 import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
+import dev.weir.broker.node.BrokerStartException;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;

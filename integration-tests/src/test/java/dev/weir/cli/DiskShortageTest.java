@@ -6,8 +6,8 @@ import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import dev.weir.broker.NodeDirectories;
 import dev.weir.broker.TestCluster;
+import dev.weir.broker.node.NodeDirectories;
 import dev.weir.client.ConsumerRecord;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;

@@ -7,12 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.BrokerNode;
-import dev.weir.broker.BrokerStartException;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.TestTransactionalProducer;
 import dev.weir.broker.kafka.RawKafkaClient;
 import dev.weir.broker.kafka.protocol.KafkaApi;
+import dev.weir.broker.node.BrokerStartException;
 import dev.weir.client.WeirClient;
 import dev.weir.client.WorkerConfig;
 import dev.weir.common.Endpoint;

@@ -3,8 +3,8 @@ package dev.weir.cli.dev;
 
 import dev.weir.address.HostPort;
 import dev.weir.address.ServerSockets;
-import dev.weir.broker.NodeDirectories;
 import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.node.NodeDirectories;
 import dev.weir.cli.command.CommandFailedException;
 import dev.weir.file.PrivateDirectories;
 

@@ -2,9 +2,9 @@
 package dev.weir.cli.init;
 
 import dev.weir.address.VoterConfig;
-import dev.weir.broker.NodeDirectories;
 import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.broker.foundation.config.Listener;
+import dev.weir.broker.node.NodeDirectories;
 import dev.weir.broker.service.admin.voters.core.RackMap;
 import dev.weir.cli.cert.ClusterDirectory;
 import dev.weir.cli.cert.NodeHost;

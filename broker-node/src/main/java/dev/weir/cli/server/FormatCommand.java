@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.server;
 
-import dev.weir.broker.NodeDirectories;
 import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.broker.foundation.config.BrokerConfigKey;
+import dev.weir.broker.node.NodeDirectories;
 import dev.weir.cli.command.CommandFailedException;
 import dev.weir.cli.output.JsonBuilder;
 import dev.weir.cli.output.OutputOption;

@@ -2,7 +2,6 @@
 package dev.weir.cli.server;
 
 import dev.weir.broker.BrokerNode;
-import dev.weir.broker.NodeDirectories;
 import dev.weir.broker.NodeSupervisor;
 import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.broker.foundation.config.ConfigException;
@@ -11,6 +10,7 @@ import dev.weir.broker.foundation.logging.Logging;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.problem.core.Severity;
+import dev.weir.broker.node.NodeDirectories;
 import dev.weir.cli.command.CliErrorHandler;
 import dev.weir.cli.output.JsonBuilder;
 import dev.weir.outbound.OutboundConfigException;

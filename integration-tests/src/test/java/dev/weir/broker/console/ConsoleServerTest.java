@@ -4,9 +4,9 @@ package dev.weir.broker.console;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.weir.broker.BrokerStartException;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
+import dev.weir.broker.node.BrokerStartException;
 import dev.weir.testkit.FreePorts;
 
 import org.junit.jupiter.api.AfterAll;

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.BrokerNode;
-import dev.weir.broker.BrokerStartException;
 import dev.weir.broker.TestCertificates;
 import dev.weir.broker.TestNodeSettings;
 import dev.weir.broker.foundation.config.BrokerConfig;
@@ -14,6 +13,7 @@ import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.broker.foundation.security.Principal;
+import dev.weir.broker.node.BrokerStartException;
 import dev.weir.client.tls.TlsException;
 import dev.weir.time.Clock;
 

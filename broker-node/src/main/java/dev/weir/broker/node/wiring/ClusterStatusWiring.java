@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.node.wiring;
+
+import dev.weir.broker.cluster.routing.OffsetLookupService;
+import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.broker.foundation.config.BrokerConfigKey;
+import dev.weir.broker.foundation.net.PeerClient;
+import dev.weir.broker.foundation.security.AccessControl;
+import dev.weir.broker.node.gauges.ClusterGauges;
+import dev.weir.broker.node.gauges.NodeGauges;
+import dev.weir.broker.operations.diagnostics.health.HealthService;
+import dev.weir.broker.operations.diagnostics.status.ClusterStatusCollector;
+import dev.weir.broker.operations.diagnostics.status.ClusterStatusService;
+import dev.weir.broker.operations.diagnostics.status.DiskShareMonitor;
+import dev.weir.broker.operations.diagnostics.status.DiskShortageMonitor;
+import dev.weir.broker.operations.diagnostics.status.DiskSpaceReader;
+import dev.weir.broker.operations.diagnostics.status.LimitMonitor;
+import dev.weir.broker.operations.diagnostics.status.LocalNodeReporter;
+import dev.weir.broker.operations.diagnostics.status.NodeSymptomSampler;
+import dev.weir.broker.operations.diagnostics.status.OutageStartTracker;
+import dev.weir.broker.operations.diagnostics.status.ResourceOwnerMonitor;
+import dev.weir.broker.operations.diagnostics.status.ShareGroupReporter;
+import dev.weir.broker.operations.diagnostics.status.TrafficSampler;
+import dev.weir.broker.operations.diagnostics.status.UnreadRecordFinder;
+import dev.weir.broker.operations.diagnostics.status.connectivity.PeerReachabilityMonitor;
+import dev.weir.broker.operations.diagnostics.status.wire.PeerPinger;
+import dev.weir.broker.service.admin.EffectiveConfigs;
+import dev.weir.diskspace.DiskSpace;
+import dev.weir.time.Scheduler;
+
+import java.lang.management.ManagementFactory;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Creates the cluster status and health services and starts their background monitors.
+///
+/// @param incidents must be subscribed to metadata changes by the caller
+record ClusterStatusWiring(
+        ClusterStatusService statusService,
+        HealthService health,
+        OutageStartTracker incidents,
+        ClusterStatusCollector collector) {
+
+    static ClusterStatusWiring start(
+            ServiceWiring.Dependencies dependencies,
+            AccessControl access,
+            PeerClient peers,
+            OffsetLookupService offsets,
+            ShareGroupReporter shareGroups,
+            Scheduler timers) {
+        var metadata = dependencies.metadata();
+        var disks = new DiskSpaceReader(directories(dependencies.config()));
+        var reporter = localReporter(dependencies, disks, peers, shareGroups, timers);
+        var collector = new ClusterStatusCollector(reporter, peers, metadata, offsets, timers);
+        var owners = new ResourceOwnerMonitor(dependencies.node().resourceUsage());
+        owners.start(timers);
+        dependencies.node().problems().addSource(owners::problem);
+        var limits = new LimitMonitor(dependencies.node().resourceUsage());
+        dependencies.node().problems().addSource(limits::problem);
+        NodeGauges.registerLimits(dependencies.metrics(), limits);
+        var shortages =
+                new DiskShortageMonitor(
+                        directories(dependencies.config()),
+                        dependencies.config().metadataDir(),
+                        DiskSpace::of);
+        shortages.start(timers);
+        dependencies.node().problems().addSource(shortages::problem);
+        if (dependencies.config().find(BrokerConfigKey.TLS_DIR) != null) {
+            // Without TLS there are no users to protect from each other.
+            limitDiskShares(dependencies, timers);
+        }
+        var incidents = new OutageStartTracker();
+        var health =
+                new HealthService(
+                        metadata,
+                        access,
+                        new EffectiveConfigs(dependencies.config()),
+                        incidents,
+                        collector,
+                        dependencies.config().kafkaAdvertisedAddress() != null,
+                        node ->
+                                dependencies
+                                        .config()
+                                        .mayFormWithout(node.nodeId(), node.internalEndpoint()));
+        ClusterGauges.register(dependencies.metrics(), metadata, health, disks);
+        return new ClusterStatusWiring(
+                new ClusterStatusService(metadata, access, collector, peers),
+                health,
+                incidents,
+                collector);
+    }
+
+    private static void limitDiskShares(ServiceWiring.Dependencies dependencies, Scheduler timers) {
+        var directories = dependencies.storage().paths();
+        var monitor =
+                new DiskShareMonitor(
+                        dependencies.identity().nodeId(),
+                        List.copyOf(directories.keySet()),
+                        dependencies.partitions(),
+                        dependencies.metadata()::image);
+        monitor.start(new DiskSpaceReader(List.copyOf(directories.values())), timers);
+        dependencies.node().problems().addSource(monitor::problem);
+    }
+
+    private static LocalNodeReporter localReporter(
+            ServiceWiring.Dependencies dependencies,
+            DiskSpaceReader disks,
+            PeerClient client,
+            ShareGroupReporter shareGroups,
+            Scheduler timers) {
+        var metrics = dependencies.metrics();
+        int nodeId = dependencies.identity().nodeId();
+        var traffic = new TrafficSampler(metrics::producedBytes, metrics::fetchedBytes, timers);
+        traffic.start();
+        var pinger = new PeerPinger(client, nodeId, timers, ClusterStatusCollector.TIMEOUT_MS);
+        var peers =
+                new PeerReachabilityMonitor(
+                        nodeId, dependencies.metadata()::image, pinger::ping, timers);
+        peers.start();
+        var monitor =
+                new NodeSymptomSampler(
+                        new NodeSymptomSampler.Sources(
+                                dependencies.metadata(),
+                                dependencies.node().assignedOffset()::offset,
+                                dependencies.partitions(),
+                                dependencies.stallMonitor()::oldestWorkMs,
+                                disks,
+                                metrics,
+                                peers,
+                                dependencies.node().problems()),
+                        timers);
+        monitor.start();
+        return new LocalNodeReporter(
+                nodeId,
+                dependencies.storage().startupState().incarnation(),
+                dependencies.identity().version(),
+                ManagementFactory.getRuntimeMXBean().getStartTime(),
+                dependencies.identity()::clockWarning,
+                dependencies.node().gc()::isOverloaded,
+                disks,
+                monitor,
+                dependencies.partitions(),
+                new UnreadRecordFinder(dependencies.partitions()),
+                dependencies.groups(),
+                shareGroups,
+                traffic,
+                dependencies.node().resourceUsage());
+    }
+
+    private static List<Path> directories(BrokerConfig config) {
+        var directories = new ArrayList<Path>();
+        directories.add(config.dataDir());
+        directories.addAll(config.extraDataDirs());
+        return directories;
+    }
+}
