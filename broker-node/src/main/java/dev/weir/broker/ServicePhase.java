@@ -15,6 +15,7 @@ import dev.weir.broker.node.ShutdownSequence.Component;
 import dev.weir.broker.node.gauges.NodeGauges;
 import dev.weir.broker.node.wiring.AuthorizationWiring;
 import dev.weir.broker.node.wiring.LimitWiring;
+import dev.weir.broker.node.wiring.ServiceDependencies;
 import dev.weir.broker.node.wiring.ServiceWiring;
 import dev.weir.broker.service.admin.retention.CompactionProblem;
 import dev.weir.broker.service.admin.retention.RetentionWarningMonitor;
@@ -62,9 +63,7 @@ record ServicePhase(ServiceWiring wiring, RetentionWarningMonitor retention) {
                         stallMonitor,
                         retention,
                         authorizer);
-        var services =
-                new ServiceWiring(
-                        ComponentConfigs.limits(node.config()), node.budgets(), dependencies);
+        var services = new ServiceWiring(dependencies);
         node.shutdown().add(Component.SERVICES, services::close);
         storage.transactionChannel().connect(services.transactionChannel());
         storage.remoteReader().setDelegate(services.remoteReader());
@@ -77,7 +76,7 @@ record ServicePhase(ServiceWiring wiring, RetentionWarningMonitor retention) {
         return new ServicePhase(services, retention);
     }
 
-    private static ServiceWiring.Dependencies createDependencies(
+    private static ServiceDependencies createDependencies(
             NodeContext node,
             StoragePhase storage,
             MetadataSource metadata,
@@ -127,7 +126,7 @@ record ServicePhase(ServiceWiring wiring, RetentionWarningMonitor retention) {
         var access =
                 AuthorizationWiring.create(
                         config, metadata, authorizer, node.audit(), node.metrics());
-        return new ServiceWiring.Dependencies(
+        return new ServiceDependencies(
                 node,
                 identity,
                 metadata,

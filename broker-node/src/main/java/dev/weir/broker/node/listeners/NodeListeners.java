@@ -232,7 +232,7 @@ public record NodeListeners(
                 services.services(),
                 services.metadataReads(),
                 services.budgets().subscriptions(),
-                services.decoders(),
+                services.schemas().decoders(),
                 state,
                 authentication,
                 tls,

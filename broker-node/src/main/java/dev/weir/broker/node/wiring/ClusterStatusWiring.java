@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.node.wiring;
 
-import dev.weir.broker.cluster.routing.OffsetLookupService;
-import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.broker.foundation.config.BrokerConfigKey;
 import dev.weir.broker.foundation.net.PeerClient;
-import dev.weir.broker.foundation.security.AccessControl;
+import dev.weir.broker.grpc.admin.ExplainGrpcHandler;
+import dev.weir.broker.grpc.status.ClusterStatusGrpcHandler;
 import dev.weir.broker.node.gauges.ClusterGauges;
 import dev.weir.broker.node.gauges.NodeGauges;
+import dev.weir.broker.operations.diagnostics.explain.ExplainService;
+import dev.weir.broker.operations.diagnostics.explain.ShareGroupExplainer;
 import dev.weir.broker.operations.diagnostics.health.HealthService;
 import dev.weir.broker.operations.diagnostics.status.ClusterStatusCollector;
 import dev.weir.broker.operations.diagnostics.status.ClusterStatusService;
+import dev.weir.broker.operations.diagnostics.status.ConnectionListService;
 import dev.weir.broker.operations.diagnostics.status.DiskShareMonitor;
 import dev.weir.broker.operations.diagnostics.status.DiskShortageMonitor;
 import dev.weir.broker.operations.diagnostics.status.DiskSpaceReader;
@@ -24,35 +26,75 @@ import dev.weir.broker.operations.diagnostics.status.TrafficSampler;
 import dev.weir.broker.operations.diagnostics.status.UnreadRecordFinder;
 import dev.weir.broker.operations.diagnostics.status.connectivity.PeerReachabilityMonitor;
 import dev.weir.broker.operations.diagnostics.status.wire.PeerPinger;
-import dev.weir.broker.service.admin.EffectiveConfigs;
+import dev.weir.broker.service.group.GroupRouter;
 import dev.weir.diskspace.DiskSpace;
 import dev.weir.time.Scheduler;
 
 import java.lang.management.ManagementFactory;
-import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 
-/// Creates the cluster status and health services and starts their background monitors.
-///
-/// @param incidents must be subscribed to metadata changes by the caller
+/// Creates the services that report and explain the state of the cluster, their gRPC handlers and
+/// their background monitors.
 record ClusterStatusWiring(
         ClusterStatusService statusService,
         HealthService health,
         OutageStartTracker incidents,
         ClusterStatusCollector collector) {
 
-    static ClusterStatusWiring start(
-            ServiceWiring.Dependencies dependencies,
-            AccessControl access,
-            PeerClient peers,
-            OffsetLookupService offsets,
-            ShareGroupReporter shareGroups,
-            Scheduler timers) {
+    static ClusterStatusWiring wire(WiringContext context, GroupRouter groups, ShareWiring shares) {
+        var status = start(context, shares.reporter());
+        context.subscribe(status.incidents);
+        var dependencies = context.dependencies;
+        var shareGroups =
+                new ShareGroupExplainer(
+                        shares.services(),
+                        shares.coordinator(),
+                        () -> context.configs.resolver(context.metadata.image()),
+                        context.adminThreads);
+        var explain =
+                new ExplainService(
+                        context.resolver,
+                        groups,
+                        shareGroups,
+                        context.offsets,
+                        status.collector::withoutUnreadRecords,
+                        context.peers,
+                        context.electionPreviews,
+                        context.configs,
+                        context.adminThreads,
+                        dependencies.storage()::flushActivity,
+                        dependencies.identity()::clockWarning);
+        context.serveToAll(
+                new ExplainGrpcHandler(explain, status.health, context.calls("explain"))
+                        .bindService());
+        var connections =
+                new ConnectionListService(
+                        context.nodeId,
+                        context.metadata,
+                        context.access,
+                        context.connections,
+                        context.peers);
+        context.serveToAll(
+                new ClusterStatusGrpcHandler(
+                                status.statusService,
+                                status.health,
+                                connections,
+                                context.calls("status"))
+                        .bindService());
+        return status;
+    }
+
+    private static ClusterStatusWiring start(
+            WiringContext context, ShareGroupReporter shareGroups) {
+        var dependencies = context.dependencies;
+        var access = context.access;
+        var peers = context.peers;
+        var timers = context.timers;
         var metadata = dependencies.metadata();
-        var disks = new DiskSpaceReader(directories(dependencies.config()));
+        var disks = new DiskSpaceReader(dependencies.dataDirectories());
         var reporter = localReporter(dependencies, disks, peers, shareGroups, timers);
-        var collector = new ClusterStatusCollector(reporter, peers, metadata, offsets, timers);
+        var collector =
+                new ClusterStatusCollector(reporter, peers, metadata, context.offsets, timers);
         var owners = new ResourceOwnerMonitor(dependencies.node().resourceUsage());
         owners.start(timers);
         dependencies.node().problems().addSource(owners::problem);
@@ -61,7 +103,7 @@ record ClusterStatusWiring(
         NodeGauges.registerLimits(dependencies.metrics(), limits);
         var shortages =
                 new DiskShortageMonitor(
-                        directories(dependencies.config()),
+                        dependencies.dataDirectories(),
                         dependencies.config().metadataDir(),
                         DiskSpace::of);
         shortages.start(timers);
@@ -75,7 +117,7 @@ record ClusterStatusWiring(
                 new HealthService(
                         metadata,
                         access,
-                        new EffectiveConfigs(dependencies.config()),
+                        context.configs,
                         incidents,
                         collector,
                         dependencies.config().kafkaAdvertisedAddress() != null,
@@ -91,7 +133,7 @@ record ClusterStatusWiring(
                 collector);
     }
 
-    private static void limitDiskShares(ServiceWiring.Dependencies dependencies, Scheduler timers) {
+    private static void limitDiskShares(ServiceDependencies dependencies, Scheduler timers) {
         var directories = dependencies.storage().paths();
         var monitor =
                 new DiskShareMonitor(
@@ -104,7 +146,7 @@ record ClusterStatusWiring(
     }
 
     private static LocalNodeReporter localReporter(
-            ServiceWiring.Dependencies dependencies,
+            ServiceDependencies dependencies,
             DiskSpaceReader disks,
             PeerClient client,
             ShareGroupReporter shareGroups,
@@ -146,12 +188,5 @@ record ClusterStatusWiring(
                 shareGroups,
                 traffic,
                 dependencies.node().resourceUsage());
-    }
-
-    private static List<Path> directories(BrokerConfig config) {
-        var directories = new ArrayList<Path>();
-        directories.add(config.dataDir());
-        directories.addAll(config.extraDataDirs());
-        return directories;
     }
 }

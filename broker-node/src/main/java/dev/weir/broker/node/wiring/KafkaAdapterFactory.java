@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.node.wiring;
 
-import dev.weir.broker.foundation.limits.OpenStreamRegistry;
-import dev.weir.broker.foundation.limits.memory.MemoryBudget;
+import dev.weir.broker.foundation.limits.NodeReadiness;
+import dev.weir.broker.foundation.net.EventLoops;
+import dev.weir.broker.foundation.net.NodeChannels;
+import dev.weir.broker.grpc.GrpcServer;
 import dev.weir.broker.kafka.KafkaAdapter;
 import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaHandlerRegistry;
@@ -24,21 +26,15 @@ import dev.weir.broker.kafka.records.ProduceHandler;
 import dev.weir.broker.kafka.share.ShareHandlerRegistrar;
 import dev.weir.broker.kafka.share.ShareSessionRegistry;
 import dev.weir.broker.kafka.transaction.TransactionHandlerRegistrar;
-import dev.weir.broker.operations.reassignment.ReassignmentService;
-import dev.weir.broker.service.admin.AdminServices;
-import dev.weir.broker.service.catalog.MetadataReadService;
-import dev.weir.broker.service.catalog.QuorumProgressService;
+import dev.weir.broker.memory.MemoryLimits;
 import dev.weir.broker.service.catalog.RecentlyFencedNodes;
-import dev.weir.broker.service.catalog.ReplicaDiskUsageService;
 import dev.weir.broker.service.fetch.FetchService;
 import dev.weir.broker.service.gateway.GatewayService;
 import dev.weir.broker.service.group.GroupService;
-import dev.weir.broker.service.produce.ProduceService;
-import dev.weir.broker.service.produce.ProducerIdService;
 import dev.weir.broker.service.share.model.ShareServices;
 import dev.weir.broker.service.transaction.TransactionService;
 import dev.weir.common.Endpoint;
-import dev.weir.time.Scheduler;
+import dev.weir.time.Clock;
 
 import org.apache.kafka.common.message.DescribeProducersRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -51,45 +47,94 @@ import org.jspecify.annotations.Nullable;
 
 /// Creates the Kafka protocol adapter for a listener, with a handler for each supported Kafka API
 /// that calls the node's services.
-record KafkaAdapterFactory(
-        ServiceWiring.Dependencies dependencies,
-        RecentlyFencedNodes recentlyFenced,
-        ProduceService produceService,
-        ProducerIdService producerIds,
-        FetchService fetch,
-        AdminServices admin,
-        ReassignmentService reassignments,
-        MetadataReadService metadata,
-        ReplicaDiskUsageService usages,
-        QuorumProgressService quorum,
-        GroupService groups,
-        TransactionService transactions,
-        ShareServices shares,
-        MemoryBudget fetchSessionMemory,
-        ShareSessionRegistry shareSessions,
-        Scheduler timers) {
+final class KafkaAdapterFactory {
+
+    private final WiringContext context;
+    private final ServiceDependencies dependencies;
+    private final ProduceWiring produce;
+    private final FetchService fetch;
+    private final AdminWiring admin;
+    private final CatalogWiring catalog;
+    private final GroupService groups;
+    private final TransactionService transactions;
+    private final ShareServices shares;
+    private final ShareSessionRegistry shareSessions;
+    private final RecentlyFencedNodes recentlyFenced = new RecentlyFencedNodes(Clock.SYSTEM);
+
+    KafkaAdapterFactory(
+            WiringContext context,
+            ProduceWiring produce,
+            FetchService fetch,
+            AdminWiring admin,
+            CatalogWiring catalog,
+            GroupService groups,
+            TransactionService transactions,
+            ShareServices shares) {
+        this.context = context;
+        this.produce = produce;
+        this.fetch = fetch;
+        this.admin = admin;
+        this.catalog = catalog;
+        this.groups = groups;
+        this.transactions = transactions;
+        this.shares = shares;
+        dependencies = context.dependencies;
+        shareSessions = new ShareSessionRegistry(shares.members(), context.budgets.subscriptions());
+        context.subscribe(recentlyFenced);
+    }
 
     /// Creates an adapter for the client listener, or for the internal listener, which serves nodes
     /// that act as Kafka gateways.
-    ///
-    /// @param gateway relays the requests of clients if the cluster has one advertised address
     KafkaAdapter createAdapter(
-            KafkaListenerContext context, OpenStreamRegistry streams, GatewayService gateway) {
-        var address = context.isInternal() ? null : dependencies.config().kafkaAdvertisedAddress();
+            GrpcServer.ListenerConfig listener, NodeReadiness state, EventLoops loops) {
+        var listenerContext = contextOf(listener, state);
+        var address =
+                listenerContext.isInternal()
+                        ? null
+                        : dependencies.config().kafkaAdvertisedAddress();
         var endpoint = address == null ? null : new Endpoint(address.host(), address.port());
         var node = view(endpoint);
         var handlers = handlers(node);
         if (address != null) {
+            var gateway =
+                    new GatewayService(
+                            context.router,
+                            context.metadata::image,
+                            context.access,
+                            context.resources,
+                            loops.channelType(),
+                            dependencies.peers().encryption());
             new GatewayApis(gateway, handlers).register();
         }
         var advertised = address == null ? dependencies.config().advertisedAddress() : address;
-        return new KafkaAdapter(context, handlers, node, streams, advertised.toEndpoint());
+        return new KafkaAdapter(
+                listenerContext, handlers, node, context.streams, advertised.toEndpoint());
+    }
+
+    private KafkaListenerContext contextOf(
+            GrpcServer.ListenerConfig listener, NodeReadiness state) {
+        boolean isInternal = listener.peerType() == GrpcServer.PeerType.NODES;
+        var budgets = context.budgets;
+        return new KafkaListenerContext(
+                state,
+                listener.authentication(),
+                budgets.of(listener.peerType()),
+                budgets.received().buffers(),
+                budgets.slowRequests(),
+                context.resources.quotas(),
+                context.workers,
+                context.adminThreads,
+                dependencies.metrics(),
+                isInternal
+                        ? NodeChannels.MAX_MESSAGE_BYTES
+                        : MemoryLimits.of(dependencies.config()).maxRequestBytes(),
+                isInternal);
     }
 
     private KafkaClusterView view(@Nullable Endpoint gateway) {
         var identity = dependencies.identity();
         return new KafkaClusterView(
-                identity.nodeId(), identity.clusterId(), metadata, recentlyFenced, gateway);
+                identity.nodeId(), identity.clusterId(), catalog.reads(), recentlyFenced, gateway);
     }
 
     /// Creates the handlers for all APIs.
@@ -98,9 +143,15 @@ record KafkaAdapterFactory(
     private KafkaHandlerRegistry handlers(KafkaClusterView node) {
         var handlers =
                 new KafkaHandlerRegistry(
-                        metadata::areTransactionsEnabled, shares.members()::isEnabled);
+                        catalog.reads()::areTransactionsEnabled, shares.members()::isEnabled);
         registerDataHandlers(handlers, node);
-        new AdminHandlerRegistrar(admin, reassignments, node, usages, quorum).register(handlers);
+        new AdminHandlerRegistrar(
+                        admin.services(),
+                        admin.reassignments(),
+                        node,
+                        catalog.usages(),
+                        catalog.quorum())
+                .register(handlers);
         GroupHandlerRegistrar.register(handlers, groups, shares.admin(), transactions, node);
         TransactionHandlerRegistrar.register(handlers, transactions, node);
         var leaders = new LeaderHintResolver(node, dependencies.partitions());
@@ -112,20 +163,21 @@ record KafkaAdapterFactory(
         var leaderResolver = new LeaderHintResolver(node, dependencies.partitions());
         var topicCreator =
                 new AutoTopicCreator(
-                        admin.topics(), dependencies.config().autoCreateTopicsEnabled());
+                        admin.services().topics(), dependencies.config().autoCreateTopicsEnabled());
         handlers.registerPipelined(
                         KafkaApi.PRODUCE,
                         ProduceRequestData::new,
-                        new ProduceHandler(produceService, leaderResolver, dependencies.metrics()))
+                        new ProduceHandler(
+                                produce.service(), leaderResolver, dependencies.metrics()))
                 .register(
                         KafkaApi.FETCH,
                         FetchRequestData::new,
                         new FetchHandler(
                                 fetch,
                                 leaderResolver,
-                                timers,
+                                context.timers,
                                 dependencies.metrics(),
-                                fetchSessionMemory))
+                                context.budgets.fetchSessions()))
                 .register(
                         KafkaApi.LIST_OFFSETS,
                         ListOffsetsRequestData::new,
@@ -145,10 +197,12 @@ record KafkaAdapterFactory(
                                 node,
                                 topicCreator,
                                 new LeaderElectionWaiter(
-                                        node, dependencies.peers()::isDisconnected, timers)))
+                                        node,
+                                        dependencies.peers()::isDisconnected,
+                                        context.timers)))
                 .register(
                         KafkaApi.INIT_PRODUCER_ID,
                         InitProducerIdRequestData::new,
-                        new InitProducerIdHandler(producerIds));
+                        new InitProducerIdHandler(produce.producerIds()));
     }
 }

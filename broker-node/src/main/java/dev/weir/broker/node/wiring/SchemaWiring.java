@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.node.wiring;
 
-import dev.weir.broker.cluster.routing.LeaderRouter;
 import dev.weir.broker.foundation.config.BrokerConfigKey;
 import dev.weir.broker.foundation.limits.memory.HeapScale;
-import dev.weir.broker.foundation.net.PeerClient;
+import dev.weir.broker.foundation.metadata.MetadataSource;
+import dev.weir.broker.grpc.schema.SchemaGrpcHandler;
 import dev.weir.broker.memory.MemoryLimits;
-import dev.weir.broker.memory.NodeBudgets;
 import dev.weir.broker.service.catalog.LeadershipConfirmer;
-import dev.weir.broker.service.catalog.wire.MetadataPeers;
 import dev.weir.broker.service.schema.MetadataBarrier;
 import dev.weir.broker.service.schema.SchemaRegistry;
+import dev.weir.broker.service.schema.decode.SchemaDecoders;
 import dev.weir.broker.service.schema.external.ExternalSchemaLoader;
 import dev.weir.broker.service.schema.model.SchemaLoader;
 import dev.weir.broker.service.schema.model.SchemaResolver;
@@ -23,24 +22,15 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /// Creates a node's part of the schema registry, and selects the built-in or an external one.
-public final class SchemaWiring implements AutoCloseable {
+public final class SchemaWiring {
 
     private final SchemaRegistry registry;
+    private final MetadataSource metadata;
 
-    SchemaWiring(
-            ServiceWiring.Dependencies dependencies,
-            LeaderRouter leaders,
-            PeerClient peers,
-            NodeBudgets budgets) {
-        // A separate instance, so that schema requests cannot fill the replicas' confirmer queue.
-        var confirmer =
-                new LeadershipConfirmer(
-                        leaders.nodeId(),
-                        dependencies.metadata(),
-                        new MetadataPeers(peers)::quorum,
-                        task -> {
-                            var _ = leaders.scheduler().schedule(0, task);
-                        });
+    SchemaWiring(WiringContext context) {
+        var dependencies = context.dependencies;
+        var budgets = context.budgets;
+        metadata = context.metadata;
         Optional<SchemaLoader> external =
                 Optional.ofNullable(dependencies.config().find(BrokerConfigKey.SCHEMA_REGISTRY_URL))
                         .map(url -> new ExternalSchemaLoader(url.reveal()));
@@ -54,9 +44,9 @@ public final class SchemaWiring implements AutoCloseable {
                 new SchemaRegistry(
                         new SchemaRegistry.Dependencies(
                                 dependencies.metadata(),
-                                new Barrier(confirmer),
-                                leaders,
-                                peers,
+                                new Barrier(context.newLeadershipConfirmer()),
+                                context.router,
+                                context.peers,
                                 dependencies.coordinatorThreads(),
                                 dependencies.access(),
                                 dependencies.node().audit(),
@@ -68,6 +58,9 @@ public final class SchemaWiring implements AutoCloseable {
                         dependencies.metrics(),
                         dependencies.node().resourceUsage());
         dependencies.node().problems().addSource(registry::problem);
+        context.serveToAll(
+                new SchemaGrpcHandler(registry.service(), context.calls("schema")).bindService());
+        context.onClose(registry::close);
     }
 
     private record Barrier(LeadershipConfirmer confirmer) implements MetadataBarrier {
@@ -91,8 +84,7 @@ public final class SchemaWiring implements AutoCloseable {
         return registry.resolver();
     }
 
-    @Override
-    public void close() {
-        registry.close();
+    public SchemaDecoders decoders() {
+        return new SchemaDecoders(resolver(), () -> metadata.image().featureLevel());
     }
 }

@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.node.wiring;
 
-import dev.weir.broker.cluster.routing.RequestPartitionResolver;
 import dev.weir.broker.foundation.limits.NodeReadiness;
-import dev.weir.broker.foundation.limits.OpenStreamRegistry;
-import dev.weir.broker.foundation.limits.request.RequestResources;
-import dev.weir.broker.foundation.net.PeerClient;
-import dev.weir.broker.grpc.UnaryCallExecutor;
+import dev.weir.broker.grpc.share.ShareGrpcHandler;
 import dev.weir.broker.grpc.share.SharePeerGrpcHandler;
 import dev.weir.broker.node.ComponentConfigs;
 import dev.weir.broker.operations.diagnostics.status.ShareGroupMonitor;
 import dev.weir.broker.operations.diagnostics.status.ShareGroupReporter;
-import dev.weir.broker.service.admin.EffectiveConfigs;
 import dev.weir.broker.service.fetch.FetchService;
 import dev.weir.broker.service.group.GroupService;
 import dev.weir.broker.service.produce.ProduceService;
@@ -28,13 +23,10 @@ import dev.weir.broker.service.share.WaitingCallLimiter;
 import dev.weir.broker.service.share.deadletter.DefaultDeadLetterService;
 import dev.weir.broker.service.share.model.ShareCoordinator;
 import dev.weir.broker.service.share.model.ShareServices;
+import dev.weir.broker.service.share.receive.ReceiveService;
 import dev.weir.broker.service.share.wire.RemoteShareAdmin;
 import dev.weir.broker.service.share.wire.SharePeerClient;
-import dev.weir.metadata.watch.ImageListener;
-
-import io.grpc.ServerServiceDefinition;
-
-import java.util.function.Consumer;
+import dev.weir.time.Clock;
 
 /// Creates the services for share groups. They use no thread or timer while the node has no share
 /// group.
@@ -43,19 +35,8 @@ final class ShareWiring {
     /// Waiting calls may use a quarter of a connection between nodes.
     private static final int MAX_WAITING_CALLS = ComponentConfigs.MAX_INTERNAL_CALLS / 4;
 
-    /// The node's other services that share groups use.
-    record Collaborators(
-            GroupService groups,
-            FetchService fetch,
-            ProduceService produce,
-            RequestPartitionResolver resolver,
-            PeerClient peers,
-            RequestResources resources,
-            EffectiveConfigs configs,
-            SchemaDecoders decoders) {}
+    private final ServiceDependencies dependencies;
 
-    private final ServiceWiring.Dependencies dependencies;
-    private final Collaborators others;
     private final ShareRouter router;
     private final ShareLogReader logs;
     private final WaitingCallLimiter waits;
@@ -65,22 +46,23 @@ final class ShareWiring {
     /// Set by [#start], because the monitor and the admin service need each other.
     private volatile Runnable onReset = () -> {};
 
-    ShareWiring(ServiceWiring.Dependencies dependencies, Collaborators others) {
-        this.dependencies = dependencies;
-        this.others = others;
-        var groups = others.groups().router();
+    ShareWiring(
+            WiringContext context,
+            GroupService groups,
+            FetchService fetch,
+            ProduceService produce,
+            SchemaWiring schemas) {
+        dependencies = context.dependencies;
         var memory = dependencies.node().budgets().subscriptions();
         var feature = new ShareFeature(dependencies.metadata());
-        router = new ShareRouter(feature, groups, new SharePeerClient(others.peers()));
+        router = new ShareRouter(feature, groups.router(), new SharePeerClient(context.peers));
         logs =
                 new ShareLogReader(
-                        others.resolver(),
-                        groups.leaders(),
+                        context.resolver,
+                        context.router,
                         router.peers(),
-                        others.resources(),
-                        id ->
-                                others.configs()
-                                        .maxMessageBytes(dependencies.metadata().image(), id));
+                        context.resources,
+                        context::maxMessageBytes);
         waits = new WaitingCallLimiter(MAX_WAITING_CALLS, memory);
         var members =
                 new DefaultShareService(
@@ -95,30 +77,30 @@ final class ShareWiring {
         var admin =
                 new DefaultShareAdminService(
                         router,
-                        others.groups(),
-                        new RemoteShareAdmin(others.peers()),
-                        new ShareBacklogReader(
-                                groups.nodeId(), others.fetch(), logs, others.resources()),
+                        groups,
+                        new RemoteShareAdmin(context.peers),
+                        new ShareBacklogReader(context.nodeId, fetch, logs, context.resources),
                         () -> onReset.run());
         var deadLetters =
                 new DefaultDeadLetterService(
                         dependencies.metadata(),
                         dependencies.access(),
-                        others.fetch(),
+                        fetch,
                         logs,
-                        others.produce(),
-                        others.resources(),
+                        produce,
+                        context.resources,
                         router,
                         admin,
-                        others.configs());
+                        context.configs);
         services = new ShareServices(members, admin, deadLetters);
         monitor =
                 new ShareGroupMonitor(
-                        groups.nodeId(),
+                        context.nodeId,
                         dependencies.groups(),
                         admin,
                         dependencies.metrics(),
-                        groups.leaders().scheduler());
+                        context.timers);
+        start(context, groups, schemas.decoders());
     }
 
     ShareServices services() {
@@ -135,33 +117,47 @@ final class ShareWiring {
     }
 
     /// Starts to run the tasks of this node's share groups, and to monitor the groups.
-    ///
-    /// @param subscribe subscribes a listener to the metadata until the node stops
-    /// @return the service for the internal listener
-    ServerServiceDefinition start(
-            Consumer<ImageListener> subscribe,
-            UnaryCallExecutor calls,
-            OpenStreamRegistry streams) {
-        var coordinator = dependencies.groups();
-        var leaders = router.groups().leaders();
-        subscribe.accept(monitor);
+    private void start(WiringContext context, GroupService groups, SchemaDecoders decoders) {
+        context.subscribe(monitor);
         onReset = monitor::onActivity;
+        var memory = context.budgets.subscriptions();
         var scans =
                 new ShareScanService(
-                        others.resolver(),
-                        dependencies.access(),
-                        leaders,
+                        context.resolver,
+                        context.access,
+                        context.router,
                         router.peers(),
-                        others.resources(),
-                        dependencies.node().budgets().subscriptions(),
-                        others.decoders());
-        var tasks = new ShareTaskRunner(others.groups(), scans, services.deadLetters(), waits);
-        coordinator.setShareTaskHandler(
-                task -> {
-                    monitor.onActivity();
-                    tasks.run(task);
-                });
-        return new SharePeerGrpcHandler(services.members(), router, scans, logs, calls, streams)
-                .bindService();
+                        context.resources,
+                        memory,
+                        decoders);
+        var tasks = new ShareTaskRunner(groups, scans, services.deadLetters(), waits);
+        dependencies
+                .groups()
+                .setShareTaskHandler(
+                        task -> {
+                            monitor.onActivity();
+                            tasks.run(task);
+                        });
+        var receive =
+                new ReceiveService(
+                        services.members(),
+                        memory,
+                        context.budgets.consume(),
+                        context.resources,
+                        context.streams,
+                        Clock.SYSTEM,
+                        dependencies.groups().sessionTimeoutMs(),
+                        decoders);
+        context.serveToNodes(
+                new SharePeerGrpcHandler(
+                                services.members(),
+                                router,
+                                scans,
+                                logs,
+                                context.calls("share"),
+                                context.streams)
+                        .bindService());
+        context.serveToAll(
+                new ShareGrpcHandler(services, receive, context.calls("share")).bindService());
     }
 }

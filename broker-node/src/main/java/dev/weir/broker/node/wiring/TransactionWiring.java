@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.node.wiring;
 
-import dev.weir.broker.cluster.routing.LeaderRouter;
 import dev.weir.broker.foundation.config.BrokerConfigKey;
-import dev.weir.broker.foundation.limits.request.RequestResources;
 import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.grpc.admin.TransactionCoordinatorGrpcHandler;
@@ -17,38 +15,33 @@ import dev.weir.broker.service.transaction.TransactionMonitor;
 import dev.weir.broker.service.transaction.TransactionService;
 import dev.weir.broker.service.transaction.core.TransactionSettings;
 import dev.weir.broker.service.transaction.wire.TransactionLinks;
-import dev.weir.metadata.watch.ImageSubscription;
 import dev.weir.replica.TransactionChannel;
 import dev.weir.replica.core.transaction.TransactionMessage;
 import dev.weir.time.Clock;
-
-import io.grpc.ServerServiceDefinition;
 
 import java.util.List;
 
 /// Creates a node's transaction coordinator, the transport of its messages, and the transaction
 /// service. Nothing runs until `__transaction_state` exists.
-final class TransactionWiring implements AutoCloseable {
+final class TransactionWiring {
 
-    private final TransactionLinks links;
-    private final TransactionCoordinator coordinator;
     private final TransactionMessageRouter messages;
     private final TransactionService service;
-    private final ImageSubscription subscription;
 
-    TransactionWiring(
-            ServiceWiring.Dependencies dependencies, LeaderRouter leaders, PeerClient peers) {
-        int nodeId = leaders.nodeId();
+    TransactionWiring(WiringContext context) {
+        var dependencies = context.dependencies;
+        var leaders = context.router;
+        int nodeId = context.nodeId;
         var config = dependencies.config();
         var metadata = dependencies.metadata();
         var storage = dependencies.storage();
         var offsetsTopic = GroupCoordinator.OFFSETS_TOPIC;
-        links =
+        var links =
                 new TransactionLinks(
                         nodeId,
                         new PeerClient(dependencies.peers().forTransactions()),
                         Clock.SYSTEM);
-        coordinator =
+        var coordinator =
                 new TransactionCoordinator(
                         nodeId,
                         metadata::image,
@@ -81,10 +74,15 @@ final class TransactionWiring implements AutoCloseable {
                 new TransactionService(
                         local,
                         routes,
-                        peers,
+                        context.peers,
                         dependencies.access(),
                         storage.startupState().incarnation());
-        subscription = metadata.subscribe(coordinator);
+        var calls = new UnaryCallExecutor("transaction", Runnable::run, context.resources);
+        context.serveToNodes(
+                new TransactionCoordinatorGrpcHandler(local, messages, calls).bindService());
+        context.subscribe(coordinator);
+        context.onClose(coordinator::close);
+        context.onClose(links::close);
     }
 
     private void sendToParticipants(List<TransactionMessage.ToParticipant> outgoing) {
@@ -98,19 +96,5 @@ final class TransactionWiring implements AutoCloseable {
     /// Returns the channel from this node's participants to the coordinators.
     TransactionChannel channel() {
         return messages;
-    }
-
-    /// Returns the gRPC service of the internal listener.
-    ServerServiceDefinition internalService(RequestResources resources) {
-        var calls = new UnaryCallExecutor("transaction", Runnable::run, resources);
-        return new TransactionCoordinatorGrpcHandler(service.local(), messages, calls)
-                .bindService();
-    }
-
-    @Override
-    public void close() {
-        subscription.close();
-        coordinator.close();
-        links.close();
     }
 }

@@ -2,22 +2,47 @@
 package dev.weir.broker.node.wiring;
 
 import dev.weir.broker.foundation.metrics.NodeMetric;
+import dev.weir.broker.service.remote.read.RemoteReadService;
 import dev.weir.broker.service.remote.upload.RemoteLogService;
 import dev.weir.broker.service.remote.upload.UploadDependencies;
 import dev.weir.remote.store.StoreOperation;
 import dev.weir.replica.Clocks;
+import dev.weir.replica.RemoteReader;
 
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/// Creates the service that uploads tiered partitions, and registers its findings and metrics.
-final class UploadWiring {
+/// Creates the services that upload and read tiered partitions, and registers their findings and
+/// metrics.
+final class RemoteStorageWiring {
 
-    private UploadWiring() {}
+    private RemoteStorageWiring() {}
 
-    /// Returns the service, which the caller subscribes to the metadata and closes.
-    static RemoteLogService create(ServiceWiring.Dependencies dependencies) {
+    /// Returns the reader of the remote tier.
+    static RemoteReader wire(WiringContext context) {
+        var node = context.dependencies.node();
+        var uploads = createUploads(context.dependencies);
+        var memory = context.budgets.remoteReads();
+        var reads =
+                new RemoteReadService(
+                        node.remoteStorage(),
+                        () -> context.configs.resolver(context.metadata.image()),
+                        memory,
+                        context.timers,
+                        uploads);
+        node.problems().addSource(reads::problem);
+        node.metrics()
+                .gauge(NodeMetric.REMOTE_CACHE_BYTES, () -> (double) memory.chunks().usedBytes());
+        node.metrics().gauge(NodeMetric.REMOTE_QUEUED_DOWNLOADS, reads::queuedDownloads);
+        context.subscribe(uploads);
+        context.onClose(uploads::close);
+        context.onClose(reads::close);
+        context.onClose(node.remoteStorage()::close);
+        return reads;
+    }
+
+    private static RemoteLogService createUploads(ServiceDependencies dependencies) {
         var node = dependencies.node();
         var data = dependencies.storage();
         var service =
