@@ -33,10 +33,7 @@ record ServedRecords(
         if (partition == null) {
             return new ServedRecords(values, 0, 0, false);
         }
-        long offset =
-                partition.hasLostUploads()
-                        ? partition.localStartOffset()
-                        : partition.status().logStartOffset();
+        long offset = partition.status().logStartOffset();
         int markers = 0;
         boolean isComplete = true;
         while (offset < partition.status().lastStableOffset()) {
