@@ -58,6 +58,13 @@ final class MistakeCluster {
         }
     }
 
+    /// Returns a cluster with one voter, for a simulation that injects its own faults.
+    static MistakeCluster withOneVoter(
+            SimulationEngine engine, int nodeCount, int replicationFactor) {
+        var plan = new MistakePlan(nodeCount, 1, replicationFactor, List.of());
+        return new MistakeCluster(engine, plan, new MistakeCounters());
+    }
+
     SimulationEngine engine() {
         return engine;
     }
