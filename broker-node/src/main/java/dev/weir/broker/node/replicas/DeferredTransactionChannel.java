@@ -8,12 +8,12 @@ import dev.weir.replica.core.transaction.TransactionMessage;
 ///
 /// Partitions need a channel for their messages to transaction coordinators, but a starting node
 /// creates its partitions before the service that sends those messages. Messages are dropped until
-/// [#connect] supplies the real channel. Tpublic hread-safe.
-final class DeferredTransactionChannel implements TransactionChannel {
+/// [#connect] supplies the real channel. Thread-safe.
+public final class DeferredTransactionChannel implements TransactionChannel {
 
-    private volatile TransactionChannel target = TransactionChannelpublic.NONE;
+    private volatile TransactionChannel target = TransactionChannel.NONE;
 
-    void connect(TransactionChannel channel) {
+    public void connect(TransactionChannel channel) {
         target = channel;
     }
 
