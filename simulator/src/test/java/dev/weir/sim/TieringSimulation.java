@@ -50,11 +50,7 @@ final class TieringSimulation {
         this.engine = engine;
         this.plan = plan;
         this.counters = counters;
-        cluster =
-                new MistakeCluster(
-                        engine,
-                        new MistakePlan(plan.nodeCount(), 1, plan.replicationFactor(), List.of()),
-                        new MistakeCounters());
+        cluster = MistakeCluster.withOneVoter(engine, plan.nodeCount(), plan.replicationFactor());
         var id = createTopic();
         keys = new PartitionKeys(MistakeCluster.CLUSTER_ID, id);
         var ledger = new TieringLedger();
