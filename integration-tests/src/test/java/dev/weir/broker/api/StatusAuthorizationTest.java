@@ -6,6 +6,8 @@ import static dev.weir.broker.api.TestApiClient.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.api.internal.v1.NodeStatusServiceGrpc;
+import dev.weir.api.internal.v1.PingRequest;
 import dev.weir.api.v1.AlterConfigsRequest;
 import dev.weir.api.v1.CancelReassignmentsRequest;
 import dev.weir.api.v1.ClusterStatusServiceGrpc;
@@ -282,7 +284,10 @@ class StatusAuthorizationTest {
             call.apply(ADMIN).join();
             call.apply(RequestContext.ofNode(2)).join();
         }
-        assertDenied(NodeStatusCodec.callPing(peers, 1, STRANGER));
+        var ping = NodeStatusServiceGrpc.getPingMethod();
+        assertDenied(
+                peers.call(
+                        1, STRANGER, ping, PingRequest.getDefaultInstance(), response -> response));
     }
 
     @Test

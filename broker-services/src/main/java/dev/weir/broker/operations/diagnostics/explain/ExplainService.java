@@ -315,7 +315,7 @@ public record ExplainService(
                 .thenComposeAsync(found -> atCoordinator(found, caller), pool)
                 .exceptionallyCompose(
                         failure ->
-                                isUnknownGroup(failure) && shareGroups.isEnabled()
+                                isUnknownGroup(failure)
                                         ? shareGroups
                                                 .group(group, caller)
                                                 .thenApply(this::withoutGroup)

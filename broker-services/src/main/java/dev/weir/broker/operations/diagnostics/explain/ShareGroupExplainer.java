@@ -36,10 +36,6 @@ public record ShareGroupExplainer(
     /// as a slow coordinator.
     private static final long BACKLOG_TIMEOUT_MS = 2_000;
 
-    boolean isEnabled() {
-        return shares.members().isEnabled();
-    }
-
     CompletableFuture<List<Finding>> group(String group, RequestContext caller) {
         return shares.admin()
                 .describe(group, true, bounded(caller))

@@ -242,8 +242,6 @@ public final class ClusterStatusCollector {
         long maxGroupBytes = maxGroupBytes(node.nodeId());
         var report =
                 NodeStatusCodec.callReport(peers, node.nodeId(), self(), maxGroupBytes)
-                        // An earlier version ignores the limit.
-                        .thenApply(found -> found.withGroupsWithin(maxGroupBytes))
                         .handle((found, _) -> Optional.ofNullable(found))
                         .thenApply(found -> found.filter(each -> each.nodeId() == node.nodeId()));
         return node.isFenced()

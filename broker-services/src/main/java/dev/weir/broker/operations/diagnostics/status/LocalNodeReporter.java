@@ -153,7 +153,7 @@ public record LocalNodeReporter(
         var memory = resources.snapshot();
         return new ProcessInfo(
                 version,
-                Optional.of(incarnation),
+                incarnation,
                 startedMs,
                 clockWarning.get(),
                 isGcOverloaded.getAsBoolean(),

@@ -12,6 +12,7 @@ import dev.weir.mailbox.StreamTimer;
 
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
+import io.grpc.Status;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.StreamObserver;
@@ -34,8 +35,7 @@ class PeerPingerTest {
     private final List<StreamObserver<PingResponse>> streams = new ArrayList<>();
     private Server server;
     private ManagedChannel channel;
-    private int unaryCalls;
-    private boolean isOlderVersion;
+    private boolean isFailing;
     private boolean isSilent;
 
     @BeforeEach
@@ -69,15 +69,16 @@ class PeerPingerTest {
 
         assertThat(pinger.ping(2).join()).contains(7L);
         assertThat(streams).hasSize(2);
-        assertThat(unaryCalls).isZero();
     }
 
     @Test
-    void olderNodeIsPingedWithAUnaryCall() {
-        isOlderVersion = true;
+    void failedStreamFailsOnlyOnePing() {
+        var pinger = pinger(60_000);
+        isFailing = true;
+        assertThat(pinger.ping(2).join()).isEmpty();
 
-        assertThat(pinger(60_000).ping(2).join()).contains(7L);
-        assertThat(unaryCalls).isEqualTo(1);
+        isFailing = false;
+        assertThat(pinger.ping(2).join()).contains(7L);
     }
 
     @Test
@@ -101,22 +102,14 @@ class PeerPingerTest {
 
     private final class Peer extends NodeStatusServiceGrpc.NodeStatusServiceImplBase {
         @Override
-        public void ping(PingRequest request, StreamObserver<PingResponse> responses) {
-            unaryCalls++;
-            responses.onNext(RESPONSE);
-            responses.onCompleted();
-        }
-
-        @Override
         public StreamObserver<PingRequest> streamPings(StreamObserver<PingResponse> responses) {
-            if (isOlderVersion) {
-                return super.streamPings(responses);
-            }
             streams.add(responses);
             return new StreamObserver<>() {
                 @Override
                 public void onNext(PingRequest request) {
-                    if (!isSilent) {
+                    if (isFailing) {
+                        responses.onError(Status.UNAVAILABLE.asException());
+                    } else if (!isSilent) {
                         responses.onNext(RESPONSE);
                     }
                 }

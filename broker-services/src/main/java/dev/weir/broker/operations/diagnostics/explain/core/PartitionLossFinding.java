@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.operations.diagnostics.explain.core;
 
-import dev.weir.common.feature.FeatureLevels;
-import dev.weir.metadata.image.ClusterImage;
-
 import java.util.List;
 import java.util.Optional;
 
@@ -35,20 +32,15 @@ public final class PartitionLossFinding {
                                     + " restore or produce again what is missing; reset the"
                                     + " consumer groups that had read the lost records, or they may"
                                     + " skip new ones; "
-                                        + acknowledgeAdvice(facts.image(), options)));
+                                        + acknowledgeAdvice(options)));
     }
 
     /// Returns the steps that acknowledge a loss, as a clause.
     ///
     /// @param options appended to the command
-    public static String acknowledgeAdvice(ClusterImage image, String options) {
-        var upgrade =
-                image.featureLevel() < FeatureLevels.RECOVERY_LEVEL
-                        ? "finalize the upgrade and "
-                        : "";
-        return "restart the Kafka share consumers that ran before the loss, then "
-                + upgrade
-                + "run 'weir cluster acknowledge-loss"
+    public static String acknowledgeAdvice(String options) {
+        return "restart the Kafka share consumers that ran before the loss, then run 'weir cluster"
+                + " acknowledge-loss"
                 + options
                 + "'";
     }

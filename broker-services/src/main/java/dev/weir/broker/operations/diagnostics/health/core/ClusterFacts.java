@@ -111,7 +111,7 @@ public record ClusterFacts(
     boolean hasRestarted(int id) {
         var registered = image.brokers().broker(id).map(BrokerState::incarnation);
         return Optional.ofNullable(clusterStatus.nodes().get(id))
-                .flatMap(report -> report.process().incarnation())
+                .map(report -> report.process().incarnation())
                 .filter(running -> !registered.equals(Optional.of(running)))
                 .isPresent();
     }

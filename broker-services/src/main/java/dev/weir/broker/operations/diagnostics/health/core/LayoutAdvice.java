@@ -7,7 +7,6 @@ import dev.weir.broker.operations.diagnostics.health.core.ClusterNotice.Code;
 import dev.weir.broker.operations.diagnostics.status.core.NodeDiagnostics.Voter;
 import dev.weir.broker.service.admin.voters.core.RackMap;
 import dev.weir.broker.service.admin.voters.core.VoterSelection;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.image.BrokerState;
 
@@ -81,9 +80,7 @@ final class LayoutAdvice {
                                 !isTooSmall
                                         ? "that rack"
                                         : voters.size() == 1 ? "that voter" : "either voter");
-        // Below this level the command is refused, and raising the level needs a rolling restart.
-        boolean canChange = facts.image().featureLevel() >= FeatureLevels.REASSIGNMENT_LEVEL;
-        if (isTooSmall && canChange) {
+        if (isTooSmall) {
             findings.add(
                     ClusterFinding.degraded(
                                     HealthCode.TOO_FEW_VOTERS,
@@ -93,16 +90,7 @@ final class LayoutAdvice {
                             .withCommand("weir cluster quorum"));
             commands.add(command);
         } else {
-            add(
-                    new ClusterNotice(
-                            Code.QUORUM_NOT_FAULT_TOLERANT,
-                            title,
-                            consequence
-                                    + (canChange
-                                            ? ""
-                                            : " Finalize the upgrade before you change the"
-                                                    + " voters."),
-                            command));
+            add(new ClusterNotice(Code.QUORUM_NOT_FAULT_TOLERANT, title, consequence, command));
         }
     }
 

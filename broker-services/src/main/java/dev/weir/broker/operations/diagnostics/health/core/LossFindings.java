@@ -26,7 +26,7 @@ final class LossFindings {
 
     static List<ClusterFinding> of(ClusterImage image, Visibility visibility) {
         var losses = UnacknowledgedLosses.of(image, _ -> true, visibility.topics());
-        var remedy = DisplayText.sentence(PartitionLossFinding.acknowledgeAdvice(image, ""));
+        var remedy = DisplayText.sentence(PartitionLossFinding.acknowledgeAdvice(""));
         var findings = new ArrayList<ClusterFinding>();
         if (losses.totalPartitions() > 0) {
             findings.add(partitions(losses, remedy));

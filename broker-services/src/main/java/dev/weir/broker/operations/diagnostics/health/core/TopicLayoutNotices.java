@@ -3,7 +3,6 @@ package dev.weir.broker.operations.diagnostics.health.core;
 
 import dev.weir.broker.operations.diagnostics.health.core.ClusterNotice.Code;
 import dev.weir.broker.service.admin.voters.core.RackMap;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.text.DisplayText;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.BrokerState;
@@ -105,10 +104,6 @@ final class TopicLayoutNotices {
 
     private List<ClusterNotice> notices() {
         var notices = new ArrayList<ClusterNotice>();
-        var upgradeHint =
-                facts.image().featureLevel() < FeatureLevels.REASSIGNMENT_LEVEL
-                        ? " Finalize the upgrade before you add or move replicas."
-                        : "";
         var names = visible(singleReplica);
         if (!names.isEmpty()) {
             notices.add(
@@ -116,8 +111,7 @@ final class TopicLayoutNotices {
                             Code.SINGLE_REPLICA_TOPICS,
                             topicsHave(names) + " only one replica",
                             "Such a topic is unavailable while its node is down, and is lost if"
-                                    + " that node's disk fails."
-                                    + upgradeHint,
+                                    + " that node's disk fails.",
                             DisplayText.command(
                                     "weir topic alter",
                                     names.getFirst(),
@@ -131,8 +125,7 @@ final class TopicLayoutNotices {
                             topicsHave(names) + " no spare replica above min.insync.replicas",
                             "Wherever the replicas are placed, the loss of one "
                                     + (hasEnoughRacks ? "rack" : "node")
-                                    + " can stop writes with acks=all."
-                                    + upgradeHint,
+                                    + " can stop writes with acks=all.",
                             DisplayText.command(
                                     "weir topic alter",
                                     names.getFirst(),
@@ -145,8 +138,7 @@ final class TopicLayoutNotices {
                             Code.REPLICAS_SHARE_RACK,
                             topicsHave(names) + " too many replicas in one rack",
                             "The loss of that rack stops writes with acks=all. This happens if"
-                                    + " replicas are placed while a rack is down."
-                                    + upgradeHint,
+                                    + " replicas are placed while a rack is down.",
                             "weir cluster balance"));
         }
         return notices;

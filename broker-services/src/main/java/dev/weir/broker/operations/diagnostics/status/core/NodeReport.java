@@ -61,8 +61,7 @@ public record NodeReport(
 
     /// Information about the node's process and disks.
     ///
-    /// @param incarnation the id of this run of the process; empty if its version does not report
-    ///   it
+    /// @param incarnation the id of this run of the process
     /// @param startedMs the start time, in epoch milliseconds
     /// @param clockWarning why the clock is considered unreliable, which suspends time-based
     ///   retention; empty if it is reliable
@@ -74,14 +73,38 @@ public record NodeReport(
     /// @param limits all limits and their use; empty if unknown
     public record ProcessInfo(
             String version,
-            Optional<UUID> incarnation,
+            UUID incarnation,
             long startedMs,
             String clockWarning,
             boolean isGcOverloaded,
             List<Directory> directories,
             List<TrafficSample> traffic,
             List<ResourceUsage> resources,
-            List<LimitUsage> limits) {}
+            List<LimitUsage> limits) {
+
+        /// Creates the information of a process whose incarnation is present.
+        public ProcessInfo(
+                String version,
+                Optional<UUID> incarnation,
+                long startedMs,
+                String clockWarning,
+                boolean isGcOverloaded,
+                List<Directory> directories,
+                List<TrafficSample> traffic,
+                List<ResourceUsage> resources,
+                List<LimitUsage> limits) {
+            this(
+                    version,
+                    incarnation.orElseThrow(),
+                    startedMs,
+                    clockWarning,
+                    isGcOverloaded,
+                    directories,
+                    traffic,
+                    resources,
+                    limits);
+        }
+    }
 
     /// The disk space of a data directory.
     ///

@@ -10,8 +10,6 @@ import dev.weir.api.internal.v1.LeaderPartition;
 import dev.weir.api.internal.v1.ListTimestampsRequest;
 import dev.weir.api.internal.v1.ListTimestampsResponse;
 import dev.weir.api.internal.v1.NodeStatusServiceGrpc;
-import dev.weir.api.internal.v1.PingRequest;
-import dev.weir.api.internal.v1.PingResponse;
 import dev.weir.api.internal.v1.ReportRequest;
 import dev.weir.api.internal.v1.ReportResponse;
 import dev.weir.api.v1.DirectoryDescription;
@@ -71,27 +69,6 @@ public final class NodeStatusCodec {
         return peers.call(nodeId, caller, method, request, NodeStatusCodec::read);
     }
 
-    /// Checks that a node responds at its internal address.
-    ///
-    /// @return its metadata offset; empty if another node responds
-    public static CompletableFuture<Optional<Long>> callPing(
-            PeerClient peers, int nodeId, RequestContext caller) {
-        var method = NodeStatusServiceGrpc.getPingMethod();
-        return peers.call(
-                nodeId,
-                caller,
-                method,
-                PingRequest.getDefaultInstance(),
-                response -> metadataOffset(response, nodeId));
-    }
-
-    /// Returns empty if another node has responded.
-    static Optional<Long> metadataOffset(PingResponse response, int nodeId) {
-        return response.getNodeId() == nodeId
-                ? Optional.of(response.getMetadataOffset())
-                : Optional.empty();
-    }
-
     /// Requests the timestamps of records in partitions that another node leads.
     ///
     /// @return epoch milliseconds in the order of `positions`; 0 if unknown
@@ -140,8 +117,8 @@ public final class NodeStatusCodec {
                         .setVersion(process.version())
                         .setStartedMs(process.startedMs())
                         .setClockWarning(process.clockWarning())
-                        .setGcOverloaded(process.isGcOverloaded());
-        process.incarnation().map(TopicRefs::bytes).ifPresent(message::setIncarnation);
+                        .setGcOverloaded(process.isGcOverloaded())
+                        .setIncarnation(TopicRefs.bytes(process.incarnation()));
         process.directories().forEach(each -> message.addDirectories(directory(each)));
         process.traffic().forEach(each -> message.addTraffic(traffic(each)));
         process.resources().forEach(each -> message.addResources(ResourceUsageCodec.write(each)));
@@ -228,9 +205,7 @@ public final class NodeStatusCodec {
                 message.getNodeId(),
                 new ProcessInfo(
                         message.getVersion(),
-                        message.getIncarnation().isEmpty()
-                                ? Optional.empty()
-                                : Optional.of(TopicRefs.id(message.getIncarnation())),
+                        TopicRefs.id(message.getIncarnation()),
                         message.getStartedMs(),
                         message.getClockWarning(),
                         message.getGcOverloaded(),
@@ -264,9 +239,7 @@ public final class NodeStatusCodec {
                         : OptionalLong.empty(),
                 message.getStartOffset(),
                 message.getEndOffset(),
-                message.hasLastStableOffset()
-                        ? message.getLastStableOffset()
-                        : message.getEndOffset(),
+                message.getLastStableOffset(),
                 message.getCorrupt());
     }
 

@@ -6,7 +6,6 @@ import dev.weir.api.internal.v1.PingRequest;
 import dev.weir.api.internal.v1.PingResponse;
 import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.foundation.security.RequestContext;
-import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
 
 import io.grpc.CallOptions;
@@ -26,9 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
 ///
 /// Starting and ending a gRPC call costs several times as much as sending a message, so successive
 /// pings to a node share one stream. A stream is kept for the next ping only if the response
-/// carried the expected node id. A node that runs an older version may not support ping streams. If
-/// the stream ends without a response, the ping is therefore repeated as a unary call within the
-/// same deadline.
+/// carried the expected node id.
 ///
 /// Thread-safe; never blocks.
 public final class PeerPinger {
@@ -50,7 +47,6 @@ public final class PeerPinger {
     /// Returns the metadata offset of a node, or empty if that node does not respond in time. The
     /// future never fails.
     public CompletableFuture<Optional<Long>> ping(int nodeId) {
-        long deadlineMs = Clock.SYSTEM.monotonicMs() + timeoutMs;
         var stream =
                 Optional.ofNullable(unused.remove(nodeId))
                         .or(
@@ -60,11 +56,7 @@ public final class PeerPinger {
         if (stream.isEmpty()) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
-        return stream.get()
-                .ping()
-                .exceptionallyCompose(
-                        _ -> NodeStatusCodec.callPing(peers, nodeId, self.withDeadline(deadlineMs)))
-                .exceptionally(_ -> Optional.empty());
+        return stream.get().ping().exceptionally(_ -> Optional.empty());
     }
 
     private final class PingStream extends ClientCall.Listener<PingResponse> {
@@ -102,7 +94,10 @@ public final class PeerPinger {
 
         @Override
         public void onMessage(PingResponse response) {
-            pending.complete(NodeStatusCodec.metadataOffset(response, nodeId));
+            pending.complete(
+                    response.getNodeId() == nodeId
+                            ? Optional.of(response.getMetadataOffset())
+                            : Optional.empty());
         }
 
         @Override

@@ -25,6 +25,7 @@ import dev.weir.common.DeletionBoundary;
 import dev.weir.common.Endpoint;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigScope;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerMembership;
@@ -71,7 +72,7 @@ final class ClusterFactsBuilder {
         Optional<String> rack = Optional.empty();
         boolean isRegistered = true;
         boolean isFenced;
-        int maxFeatureLevel = 1;
+        int maxFeatureLevel = FeatureLevels.MIN_WEIR_VERSION_LEVEL;
         boolean responds = true;
         boolean hasRestarted;
         boolean isComplete = true;
@@ -279,7 +280,7 @@ final class ClusterFactsBuilder {
                 id,
                 new ProcessInfo(
                         "1",
-                        Optional.of(new UUID(node.hasRestarted ? 4 : 3, id)),
+                        new UUID(node.hasRestarted ? 4 : 3, id),
                         0,
                         "",
                         node.isGcOverloaded,
@@ -314,7 +315,7 @@ final class ClusterFactsBuilder {
                                     node(id).internalAddress,
                                     node(id).rack,
                                     List.of(new UUID(2, id)),
-                                    1,
+                                    FeatureLevels.MIN_WEIR_VERSION_LEVEL,
                                     node(id).maxFeatureLevel)));
             if (!node(id).isFenced) {
                 records.add(new BrokerUnfenced(id, id));

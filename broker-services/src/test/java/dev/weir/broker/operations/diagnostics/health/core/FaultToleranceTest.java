@@ -8,9 +8,7 @@ import dev.weir.broker.foundation.security.core.Visibility;
 import dev.weir.broker.operations.diagnostics.health.core.ClusterHealth.Status;
 import dev.weir.broker.operations.diagnostics.health.core.ClusterNotice.Code;
 import dev.weir.broker.operations.diagnostics.health.core.FaultTolerance.Impact;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.record.BrokerMembership;
-import dev.weir.metadata.record.FeatureLevelSet;
 
 import org.junit.jupiter.api.Test;
 
@@ -22,12 +20,6 @@ class FaultToleranceTest {
     private static final Impact SURVIVES = new Impact(true, 0);
 
     private final ClusterFactsBuilder cluster = new ClusterFactsBuilder();
-
-    FaultToleranceTest() {
-        cluster.extraRecords.add(
-                new FeatureLevelSet(
-                        FeatureLevelSet.WEIR_VERSION, FeatureLevels.REASSIGNMENT_LEVEL));
-    }
 
     private ClusterHealth health() {
         return HealthEvaluator.evaluate(cluster.build());
@@ -111,15 +103,6 @@ class FaultToleranceTest {
         assertThat(SafeToStopResult.of(1, cluster.build()).reason()).contains("only voter");
         assertThat(SafeToStopResult.of(2, cluster.build()))
                 .isEqualTo(new SafeToStopResult(true, ""));
-    }
-
-    @Test
-    void oneVoterDoesNotBlockTheUpgradeThatAllowsMore() {
-        cluster.extraRecords.clear();
-        cluster.voterIds = List.of(1);
-
-        assertHealthyWith(Code.QUORUM_NOT_FAULT_TOLERANT);
-        assertThat(health().notices().getFirst().detail()).contains("Finalize the upgrade");
     }
 
     @Test

@@ -7,8 +7,8 @@ import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.operations.diagnostics.health.core.ClusterHealth.Counts;
 import dev.weir.broker.operations.diagnostics.health.core.ClusterHealth.Status;
 import dev.weir.broker.operations.diagnostics.health.core.ClusterNotice.Code;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.record.BrokerMembership;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 
@@ -233,11 +233,11 @@ class ReassignmentHealthTest {
 
     @Test
     void suggestsFinalizingOnlyWhenEveryNodeSupportsAHigherLevel() {
-        cluster.extraRecords.add(new FeatureLevelSet(FeatureLevelSet.WEIR_VERSION, 1));
-        List.of(1, 2, 3).forEach(id -> cluster.node(id).maxFeatureLevel = 3);
+        int higher = FeatureLevels.MAX_WEIR_VERSION_LEVEL;
+        List.of(1, 2, 3).forEach(id -> cluster.node(id).maxFeatureLevel = higher);
         assertThat(health().notices()).isEmpty();
 
-        cluster.node(4).maxFeatureLevel = 3;
+        cluster.node(4).maxFeatureLevel = higher;
         assertThat(notice(Code.UPGRADE_NOT_FINALIZED).command())
                 .isEqualTo("weir cluster upgrade --finalize");
     }
