@@ -117,7 +117,7 @@ final class CachingSchemaResolver implements SchemaResolver {
     private final Function<RequestContext, Executor> executors;
     private final SchemaRegistryMonitor monitor;
     private final SchemaWorkMemory workMemory;
-    private final OwnerTaskLimiter lookups = new OwnerTaskLimiter(MAX_LOADS_PER_OWNER);
+    private final SchemaTaskLimiter lookups = new SchemaTaskLimiter(MAX_LOADS_PER_OWNER);
     private final RefreshingCache<SchemaKey, CachedSchema> schemas;
     private final RefreshingCache<SubjectVersion, Integer> ids;
     private final RefreshingCache<String, String> aliasTargets;

@@ -83,7 +83,7 @@ final class LocalSchemaService implements SchemaService {
     private final SchemaWorkMemory workMemory;
     private final Function<RequestContext, Executor> executors;
     private final InlinedSchemaMatcher inlined;
-    private final OwnerTaskLimiter analyses = new OwnerTaskLimiter(MAX_ANALYSES_PER_OWNER);
+    private final SchemaTaskLimiter analyses = new SchemaTaskLimiter(MAX_ANALYSES_PER_OWNER);
 
     LocalSchemaService(
             SchemaRegistry.Dependencies node,

@@ -73,9 +73,9 @@ final class RefreshingCache<K, V> {
     private final Function<K, CompletableFuture<Optional<V>>> loader;
     private final ToLongFunction<V> sizeBytes;
     private final Map<K, Cached<V>> entries = new ConcurrentHashMap<>();
-    private final OwnerTaskLimiter refreshes = new OwnerTaskLimiter(MAX_REFRESHES_PER_OWNER);
-    private final OwnerTaskLimiter requests =
-            new OwnerTaskLimiter(MAX_REQUESTS_PER_OWNER, MAX_REQUESTS);
+    private final SchemaTaskLimiter refreshes = new SchemaTaskLimiter(MAX_REFRESHES_PER_OWNER);
+    private final SchemaTaskLimiter requests =
+            new SchemaTaskLimiter(MAX_REQUESTS_PER_OWNER, MAX_REQUESTS);
 
     @GuardedBy("this")
     private final FairShare memory;

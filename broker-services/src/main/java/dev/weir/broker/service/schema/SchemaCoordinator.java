@@ -79,7 +79,7 @@ final class SchemaCoordinator implements SchemaStore, ImageListener, AutoCloseab
     private final AtomicLong lastShardId = new AtomicLong();
 
     /// Each owner has one change at the shard, so the owners take turns.
-    private final OwnerTaskLimiter writes = new OwnerTaskLimiter(1);
+    private final SchemaTaskLimiter writes = new SchemaTaskLimiter(1);
 
     private volatile @Nullable
             CoordinatorPool<SchemaShard, SchemaShard.Event, SchemaShard.Response, SchemaRecord>

@@ -47,7 +47,7 @@ final class SchemaRouter {
     private final SchemaService local;
     private final SchemaService empty;
     private final SchemaService unconfirmedEmpty;
-    private final OwnerTaskLimiter reads = new OwnerTaskLimiter(MAX_READS_PER_OWNER, MAX_READS);
+    private final SchemaTaskLimiter reads = new SchemaTaskLimiter(MAX_READS_PER_OWNER, MAX_READS);
 
     SchemaRouter(
             SchemaRegistry.Dependencies node,

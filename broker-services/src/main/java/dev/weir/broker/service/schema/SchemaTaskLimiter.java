@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 /// turns.
 ///
 /// Thread-safe; never blocks.
-final class OwnerTaskLimiter {
+final class SchemaTaskLimiter {
 
     /// Further tasks of an owner fail with `SCHEMA_REGISTRY_UNAVAILABLE`.
     static final int MAX_WAITING = 1_000;
@@ -45,11 +45,11 @@ final class OwnerTaskLimiter {
     @GuardedBy("this")
     private int totalRunning;
 
-    OwnerTaskLimiter(int maxPerOwner) {
+    SchemaTaskLimiter(int maxPerOwner) {
         this(maxPerOwner, Integer.MAX_VALUE);
     }
 
-    OwnerTaskLimiter(int maxPerOwner, int maxTotal) {
+    SchemaTaskLimiter(int maxPerOwner, int maxTotal) {
         this.maxPerOwner = maxPerOwner;
         this.maxTotal = maxTotal;
     }

@@ -12,12 +12,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
-/// Tests that [OwnerTaskLimiter] bounds the backlog of one owner, and keeps it from the others.
-class OwnerTaskLimiterTest {
+/// Tests that [SchemaTaskLimiter] bounds the backlog of one owner, and keeps it from the others.
+class SchemaTaskLimiterTest {
     private static final ResourceOwner MALLORY = ResourceOwner.user("mallory");
     private static final long TIMEOUT_MS = 600_000;
 
-    private final OwnerTaskLimiter limiter = new OwnerTaskLimiter(1);
+    private final SchemaTaskLimiter limiter = new SchemaTaskLimiter(1);
 
     @Test
     void backlogIsBoundedAndDelaysOnlyItsOwner() {
@@ -25,7 +25,9 @@ class OwnerTaskLimiterTest {
         assertThatThrownBy(limiter.submit(MALLORY, 1, () -> hanging)::join)
                 .hasCauseInstanceOf(TimeoutException.class);
         var waiting =
-                Stream.generate(() -> submit(MALLORY)).limit(OwnerTaskLimiter.MAX_WAITING).toList();
+                Stream.generate(() -> submit(MALLORY))
+                        .limit(SchemaTaskLimiter.MAX_WAITING)
+                        .toList();
 
         assertThat(waiting).noneMatch(CompletableFuture::isDone);
         assertThat(submit(MALLORY)).isCompletedExceptionally();
@@ -39,7 +41,7 @@ class OwnerTaskLimiterTest {
 
     @Test
     void ownerWithTheFewestTasksGoesNextAtTheTotalLimit() {
-        var shared = new OwnerTaskLimiter(3, 2);
+        var shared = new SchemaTaskLimiter(3, 2);
         var first = new CompletableFuture<String>();
         var started = new CompletableFuture<String>();
         var _ = shared.submit(MALLORY, TIMEOUT_MS, () -> first);
