@@ -2,9 +2,7 @@
 package dev.weir.common.limits;
 
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.TreeSet;
 
 /// Divides a limited resource, such as memory, among users so that none of them can take all of it.
@@ -41,12 +39,10 @@ public final class FairShare {
     private long limit;
 
     /// The amounts by user or address.
-    private final Map<ResourceOwner, Long> byOwner = new HashMap<>();
+    private final OwnerLedger byOwner = new OwnerLedger();
 
     /// The amounts of addresses by client id.
-    private final Map<ResourceOwner, Long> byClientId = new HashMap<>();
-
-    private long used;
+    private final OwnerLedger byClientId = new OwnerLedger();
 
     /// @param limit the amount that all owners together may hold; at least 1
     public FairShare(long limit) {
@@ -93,7 +89,7 @@ public final class FairShare {
     }
 
     private double freeAfter(long growth) {
-        return (double) limit - used - growth;
+        return (double) limit - used() - growth;
     }
 
     /// Returns whether the owner may have one more long-lived item, such as a consumer group. This
@@ -114,7 +110,7 @@ public final class FairShare {
     public String describe(ResourceOwner owner, String unit) {
         var whole = owner.withoutClientId();
         return "%d of %d %s are in use, %d of them by %s"
-                .formatted(used, limit, unit, usedBy(whole), whole);
+                .formatted(used(), limit, unit, usedBy(whole), whole);
     }
 
     /// Changes the owner's amount, even beyond the limit.
@@ -122,32 +118,20 @@ public final class FairShare {
     /// @param change negative to release
     /// @throws IllegalStateException if the owner releases more than it holds
     public void add(ResourceOwner owner, long change) {
-        if (change < 0 && usedBy(owner) + change < 0) {
-            throw new IllegalStateException(
-                    "%s released %d but holds only %d".formatted(owner, -change, usedBy(owner)));
-        }
-        add(byOwner, owner.withoutClientId(), change);
         if (!owner.clientId().isEmpty()) {
-            add(byClientId, owner, change);
+            byClientId.add(owner, change);
         }
-        used += change;
-    }
-
-    private static void add(Map<ResourceOwner, Long> amounts, ResourceOwner owner, long change) {
-        if (change != 0) {
-            amounts.merge(
-                    owner, change, (before, more) -> before + more == 0 ? null : before + more);
-        }
+        byOwner.add(owner.withoutClientId(), change);
     }
 
     /// Returns the owner's amount. That of an address without a client id includes all its clients.
     public long usedBy(ResourceOwner owner) {
-        return (owner.clientId().isEmpty() ? byOwner : byClientId).getOrDefault(owner, 0L);
+        return (owner.clientId().isEmpty() ? byOwner : byClientId).heldBy(owner);
     }
 
     /// Returns the amount of all owners.
     public long used() {
-        return used;
+        return byOwner.total();
     }
 
     /// Returns the amount that all owners together may hold.
@@ -165,7 +149,7 @@ public final class FairShare {
         return largest(byClientId, count);
     }
 
-    private static List<Holding> largest(Map<ResourceOwner, Long> amounts, int count) {
+    private static List<Holding> largest(OwnerLedger amounts, int count) {
         var order =
                 Comparator.comparingLong(Holding::amount).reversed().thenComparing(Holding::owner);
         var largest = new TreeSet<>(order);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /// Describes a node's limits and their use, and divides a limited resource among users and clients.
-/// See [FairShare] for the rule.
+/// [OwnerLedger] counts what each of them holds, [FairShare] decides whether it may hold more, and
+/// [OwnerQueue] serves those that wait in turn.
 @NullMarked
 package dev.weir.common.limits;
 
