@@ -27,7 +27,6 @@ import dev.weir.broker.service.schema.state.SchemaShard.Outcome;
 import dev.weir.broker.service.schema.wire.SchemaRecordCodec;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigKeys;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.controller.core.CommandOutcome;
@@ -98,10 +97,8 @@ final class SchemaCoordinator implements SchemaStore, ImageListener, AutoCloseab
         startedMs = node.leaders().clock().monotonicMs();
     }
 
-    /// Returns the registry's topic. Below its feature level, that name can be a client's topic.
     static Optional<TopicImage> findTopic(ClusterImage image) {
-        return TOPIC.find(image)
-                .filter(_ -> image.featureLevel() >= FeatureLevels.SCHEMA_REGISTRY_LEVEL);
+        return TOPIC.find(image);
     }
 
     @Override

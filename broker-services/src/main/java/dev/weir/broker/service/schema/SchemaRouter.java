@@ -5,7 +5,6 @@ import dev.weir.broker.cluster.routing.LeaderRequest;
 import dev.weir.broker.cluster.routing.LeaderRequest.Retry;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
-import dev.weir.broker.foundation.error.ControllerErrors;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.error.Failures;
 import dev.weir.broker.foundation.limits.memory.HeapScale;
@@ -14,8 +13,6 @@ import dev.weir.broker.service.coordinator.runtime.CoordinatorRouter;
 import dev.weir.broker.service.schema.model.SchemaService;
 import dev.weir.broker.service.schema.state.SchemaErrors;
 import dev.weir.broker.service.schema.wire.RemoteSchemaService;
-import dev.weir.common.feature.FeatureLevels;
-import dev.weir.metadata.controller.core.FeatureGate;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -125,14 +122,6 @@ final class SchemaRouter {
     /// Creates the topic if necessary.
     private <T> CompletableFuture<T> atCoordinator(
             RequestContext caller, Retry retry, Call<T> call) {
-        var unsupported =
-                FeatureGate.require(
-                        node.metadata().image(),
-                        FeatureLevels.SCHEMA_REGISTRY_LEVEL,
-                        "the schema registry");
-        if (unsupported.isPresent()) {
-            throw new ApiException(ControllerErrors.of(unsupported.get()));
-        }
         LeaderRequest<T> request =
                 LeaderRequest.of(
                         () ->
