@@ -4,11 +4,9 @@ package dev.weir.replica;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.common.limits.FairShare;
+import dev.weir.common.limits.OwnerLedger;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.replica.core.produce.KeyWindowBudget;
-
-import java.util.HashMap;
-import java.util.Map;
 
 /// Limits the memory for the key hashes with which a node's leaders check conditional appends.
 ///
@@ -28,7 +26,7 @@ public final class KeyHashMemory {
     private final FairShare windowHashes;
 
     @GuardedBy("this")
-    private final Map<ResourceOwner, Integer> windowCounts = new HashMap<>();
+    private final OwnerLedger windowCounts = new OwnerLedger();
 
     /// @param windowBytes the limit for windows, at least 8. Queued batches get half as much again
     public KeyHashMemory(long windowBytes) {
@@ -58,14 +56,12 @@ public final class KeyHashMemory {
 
     private synchronized int resizeWindow(ResourceOwner owner, int held, int wanted) {
         windowHashes.add(owner, -chargeFor(held));
-        int otherWindows = windowCounts.getOrDefault(owner, 0) - Integer.signum(held);
+        windowCounts.add(owner, Integer.signum(wanted) - Integer.signum(held));
         if (wanted == 0) {
-            windowCounts.compute(owner, (_, _) -> otherWindows == 0 ? null : otherWindows);
             return 0;
         }
-        windowCounts.put(owner, otherWindows + 1);
         long left = windowHashes.ordinaryShareLeft(owner);
-        long equalPart = (windowHashes.usedBy(owner) + left) / (otherWindows + 1);
+        long equalPart = (windowHashes.usedBy(owner) + left) / windowCounts.heldBy(owner);
         // Rounding keeps a window from being copied whenever its share changes slightly.
         long available = Long.highestOneBit(Math.min(left, equalPart));
         int granted = Math.clamp(available, KeyWindowBudget.MIN_SIZE, wanted);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller;
 
+import dev.weir.common.limits.OwnerQueue;
 import dev.weir.common.timeline.TimelinePosition;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.controller.core.ActiveController;
@@ -78,7 +79,7 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
 
     /// The commands of clients, which can each take long. The mailbox has one task for all of them,
     /// so that a failover waits for at most one at each step. Used only by the loop's thread.
-    private final RoundRobinQueue<QueuedCommand> clientCommands = new RoundRobinQueue<>();
+    private final OwnerQueue<QueuedCommand> clientCommands = OwnerQueue.fifo();
 
     private @Nullable MetadataLog log;
     private @Nullable VoterReconfigurer voters;
@@ -277,7 +278,7 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
     }
 
     private void receiveClientCommand() {
-        receive(clientCommands.remove());
+        receive(clientCommands.take(clientCommands.nextOwner()));
         if (!clientCommands.isEmpty()) {
             mailbox.add(this::receiveClientCommand);
         }
@@ -362,8 +363,8 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
         isStopped = true;
         isActive = false;
         pendingCommands.failAll(STOPPED);
-        while (!clientCommands.isEmpty()) {
-            clientCommands.remove().future.complete(STOPPED);
+        for (var queued = clientCommands.poll(); queued != null; queued = clientCommands.poll()) {
+            queued.future.complete(STOPPED);
         }
         for (var work = mailbox.poll(); work != null; work = mailbox.poll()) {
             if (work instanceof QueuedCommand queued) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.admin;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
@@ -9,6 +11,7 @@ import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.Authorizer.Resource;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.common.limits.FairShare;
+import dev.weir.common.limits.OwnerLedger;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.metadata.config.GroupConfigPolicy;
 import dev.weir.metadata.image.ClusterImage;
@@ -16,9 +19,7 @@ import dev.weir.metadata.image.ConfigsImage;
 
 import org.jspecify.annotations.Nullable;
 
-import java.util.Map;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /// Keeps one user from configuring so many consumer groups that other users cannot configure any.
@@ -38,7 +39,8 @@ final class GroupConfigShare {
     private final AccessControl access;
 
     /// The number of each user's additions that the metadata may not show yet.
-    private final Map<ResourceOwner, Integer> inFlight = new ConcurrentHashMap<>();
+    @GuardedBy("this")
+    private final OwnerLedger inFlight = new OwnerLedger();
 
     /// Spares a request with many groups from counting again for each of them.
     private volatile @Nullable Count latest;
@@ -57,11 +59,11 @@ final class GroupConfigShare {
         if (user.kind() != ResourceOwner.Kind.USER) {
             return change.get();
         }
-        int earlier = inFlight.merge(user, 1, Integer::sum) - 1;
+        long earlier = acquire(user);
         try {
             // The user may be sending as many changes through every other node.
             int nodes = Math.max(1, image.brokers().all().size());
-            requireRoom(count(image.configs(), caller), user, (long) earlier * nodes + 1);
+            requireRoom(count(image.configs(), caller), user, earlier * nodes + 1);
             return change.get().whenComplete((_, _) -> release(user));
         } catch (RuntimeException e) {
             release(user);
@@ -69,8 +71,14 @@ final class GroupConfigShare {
         }
     }
 
-    private void release(ResourceOwner user) {
-        inFlight.computeIfPresent(user, (_, count) -> count == 1 ? null : count - 1);
+    /// Counts an addition, and returns the number of the user's earlier ones.
+    private synchronized long acquire(ResourceOwner user) {
+        inFlight.add(user, 1);
+        return inFlight.heldBy(user) - 1;
+    }
+
+    private synchronized void release(ResourceOwner user) {
+        inFlight.add(user, -1);
     }
 
     private static void requireRoom(Count count, ResourceOwner user, long added) {

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.schema;
 
-import static java.util.Objects.requireNonNull;
-
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.broker.foundation.limits.memory.HeapReservation;
 import dev.weir.broker.foundation.limits.memory.HeapScale;
 import dev.weir.broker.foundation.limits.memory.ParentMemoryBudget;
 import dev.weir.common.limits.FairShare;
+import dev.weir.common.limits.OwnerQueue;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.time.Clock;
 
@@ -16,7 +15,6 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -82,7 +80,7 @@ final class RefreshingCache<K, V> {
 
     /// Each owner's keys, the least recently loaded first.
     @GuardedBy("this")
-    private final Map<ResourceOwner, LinkedHashSet<K>> keysByOwner = new HashMap<>();
+    private final OwnerQueue<K> keysByOwner = OwnerQueue.distinctFifo();
 
     @GuardedBy("this")
     private final Map<K, Load> loads = new HashMap<>();
@@ -239,11 +237,9 @@ final class RefreshingCache<K, V> {
                                 checkedAtMs,
                                 new AtomicLong(checkedAtMs + REFRESH_MS))));
         memory.add(owner, bytes);
-        keysByOwner.computeIfAbsent(owner, _ -> new LinkedHashSet<>()).add(key);
+        keysByOwner.add(owner, key);
         while (memory.used() > limitBytes) {
-            remove(
-                    requireNonNull(keysByOwner.get(memory.largestOwners(1).getFirst().owner()))
-                            .getFirst());
+            remove(keysByOwner.firstOf(memory.largestOwners(1).getFirst().owner()));
         }
         reservation.resize(memory.used());
     }
@@ -258,11 +254,7 @@ final class RefreshingCache<K, V> {
     private void release(K key, @Nullable Cached<V> entry) {
         if (entry != null) {
             memory.add(entry.owner, -entry.bytes);
-            var keys = requireNonNull(keysByOwner.get(entry.owner));
-            keys.remove(key);
-            if (keys.isEmpty()) {
-                keysByOwner.remove(entry.owner);
-            }
+            keysByOwner.remove(entry.owner, key);
         }
     }
 }

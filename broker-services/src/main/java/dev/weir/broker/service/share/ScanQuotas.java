@@ -6,15 +6,13 @@ import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.limits.quota.QuotaEnforcer;
 import dev.weir.broker.foundation.limits.quota.Throttle;
+import dev.weir.broker.foundation.limits.request.OwnerTaskLimiter;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.common.security.QuotaKey;
 
-import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /// Applies the quota `request_percentage` to the scans that a partition's leader runs for share
@@ -28,9 +26,7 @@ import java.util.function.Supplier;
 final class ScanQuotas {
 
     private final QuotaEnforcer quotas;
-
-    /// For each user or address with delayed scans, a future that completes when all have ended.
-    private final Map<ResourceOwner, CompletableFuture<Void>> queues = new ConcurrentHashMap<>();
+    private final OwnerTaskLimiter delayedScans = new OwnerTaskLimiter(1);
 
     ScanQuotas(QuotaEnforcer quotas) {
         this.quotas = quotas;
@@ -57,15 +53,18 @@ final class ScanQuotas {
             long deadlineMs,
             CompletableFuture<?> cancelled,
             Supplier<T> scan) {
-        var user = owner.withoutClientId();
+        var turn = new CompletableFuture<Void>();
         var ended = new CompletableFuture<Void>();
-        var earlier =
-                Objects.requireNonNullElseGet(
-                        queues.put(user, ended),
-                        () -> CompletableFuture.<Void>completedFuture(null));
+        var place =
+                delayedScans.submit(
+                        owner,
+                        () -> {
+                            turn.complete(null);
+                            return ended;
+                        });
         try {
-            BlockingSteps.awaitAny(deadlineMs, earlier, cancelled);
-            if (!earlier.isDone() || cancelled.isDone()) {
+            BlockingSteps.awaitAny(deadlineMs, turn, cancelled);
+            if (!turn.isDone() || cancelled.isDone()) {
                 throw new ApiException(
                         ApiError.of(
                                 ErrorReason.QUOTA_EXCEEDED,
@@ -76,14 +75,9 @@ final class ScanQuotas {
             BlockingSteps.awaitAny(BlockingSteps.nowMs() + throttle(owner).delayMs(), cancelled);
             return scan.get();
         } finally {
-            // On another thread, because a long queue of abandoned scans would overflow the stack.
-            var _ =
-                    earlier.thenRunAsync(
-                            () -> {
-                                queues.remove(user, ended);
-                                ended.complete(null);
-                            },
-                            BlockingSteps::start);
+            // Leaves the queue if the turn has not come, and otherwise ends the turn.
+            place.complete(null);
+            ended.complete(null);
         }
     }
 

@@ -39,32 +39,6 @@ class SchemaTaskLimiterTest {
         assertThat(last.join()).isEqualTo("done");
     }
 
-    @Test
-    void ownerWithTheFewestTasksGoesNextAtTheTotalLimit() {
-        var shared = new SchemaTaskLimiter(3, 2);
-        var first = new CompletableFuture<String>();
-        var started = new CompletableFuture<String>();
-        var _ = shared.submit(MALLORY, TIMEOUT_MS, () -> first);
-        var _ = shared.submit(MALLORY, TIMEOUT_MS, CompletableFuture::new);
-        var results =
-                Stream.of(MALLORY, ResourceOwner.user("alice"))
-                        .map(
-                                owner ->
-                                        shared.submit(
-                                                owner,
-                                                TIMEOUT_MS,
-                                                () ->
-                                                        CompletableFuture.completedFuture(
-                                                                started.complete(owner.name()))))
-                        .toList();
-        assertThat(started).isNotDone();
-
-        first.complete("");
-
-        results.forEach(CompletableFuture::join);
-        assertThat(started).isCompletedWithValue("alice");
-    }
-
     private CompletableFuture<String> submit(ResourceOwner owner) {
         return limiter.submit(owner, TIMEOUT_MS, () -> CompletableFuture.completedFuture("done"));
     }

@@ -4,14 +4,13 @@ package dev.weir.broker.foundation.limits.connection;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
+import dev.weir.common.limits.OwnerLedger;
 import dev.weir.common.limits.ResourceOwner;
 
 import io.netty.channel.Channel;
 
 import org.jspecify.annotations.Nullable;
 
-import java.util.HashMap;
-import java.util.Map;
 import java.util.function.Supplier;
 
 /// Limits the memory of HTTP requests and gRPC calls whose own login has not succeeded.
@@ -28,7 +27,7 @@ public final class UnauthenticatedMemory {
 
     /// The bytes of each address and forwarded client.
     @GuardedBy("this")
-    private final Map<ResourceOwner, Long> heldBytes = new HashMap<>();
+    private final OwnerLedger heldBytes = new OwnerLedger();
 
     public UnauthenticatedMemory(MemoryBudget budget) {
         this.budget = budget;
@@ -44,17 +43,17 @@ public final class UnauthenticatedMemory {
 
     private synchronized boolean tryAcquire(ResourceOwner client, long bytes) {
         var share = budget.forOwner(client.withoutClientId());
-        long totalBytes = heldBytes.getOrDefault(client, 0L) + bytes;
+        long totalBytes = heldBytes.heldBy(client) + bytes;
         if (!share.hasSpace(bytes + totalBytes) || !share.tryAcquireWithinShare(bytes)) {
             return false;
         }
-        heldBytes.put(client, totalBytes);
+        heldBytes.add(client, bytes);
         return true;
     }
 
     private void giveBack(ResourceOwner client, long bytes) {
         synchronized (this) {
-            heldBytes.computeIfPresent(client, (_, held) -> held == bytes ? null : held - bytes);
+            heldBytes.add(client, -bytes);
         }
         budget.forOwner(client.withoutClientId()).release(bytes);
     }

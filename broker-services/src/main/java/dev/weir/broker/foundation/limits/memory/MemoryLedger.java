@@ -2,10 +2,8 @@
 package dev.weir.broker.foundation.limits.memory;
 
 import dev.weir.common.limits.FairShare;
+import dev.weir.common.limits.OwnerLedger;
 import dev.weir.common.limits.ResourceOwner;
-
-import java.util.HashMap;
-import java.util.Map;
 
 /// Counts the bytes that each owner (a user or client) holds under one memory limit.
 ///
@@ -18,11 +16,10 @@ import java.util.Map;
 final class MemoryLedger {
 
     private final FairShare shares;
-    private final Map<ResourceOwner, Long> excess = new HashMap<>();
-    private long excessBytes;
+    private final OwnerLedger excess = new OwnerLedger();
 
     /// The part of each address's share that its clients without an id hold.
-    private final Map<ResourceOwner, Long> withoutClientId = new HashMap<>();
+    private final OwnerLedger withoutClientId = new OwnerLedger();
 
     MemoryLedger(long limitBytes) {
         this.shares = new FairShare(limitBytes);
@@ -44,11 +41,10 @@ final class MemoryLedger {
 
     /// Counts bytes that the owner's share [admits][#admits].
     void addToShare(ResourceOwner owner, long bytes) {
-        shares.add(owner, bytes);
-        if (bytes != 0 && isAddressWithoutClientId(owner)) {
-            withoutClientId.merge(
-                    owner, bytes, (before, more) -> before + more == 0 ? null : before + more);
+        if (isAddressWithoutClientId(owner)) {
+            withoutClientId.add(owner, bytes);
         }
+        shares.add(owner, bytes);
     }
 
     private static boolean isAddressWithoutClientId(ResourceOwner owner) {
@@ -56,10 +52,7 @@ final class MemoryLedger {
     }
 
     void addToExcess(ResourceOwner owner, long bytes) {
-        if (bytes > 0) {
-            excess.merge(owner, bytes, Long::sum);
-            excessBytes += bytes;
-        }
+        excess.add(owner, bytes);
     }
 
     /// Counts bytes in the owner's share if they fit, and otherwise as its excess. What the node
@@ -76,21 +69,13 @@ final class MemoryLedger {
     ///
     /// @throws IllegalStateException if the owner holds less
     void subtract(ResourceOwner owner, long bytes) {
-        long ownExcess = excessOf(owner);
-        long fromExcess = Math.min(bytes, ownExcess);
+        long fromExcess = Math.min(bytes, excessOf(owner));
         addToShare(owner, fromExcess - bytes);
-        if (fromExcess > 0) {
-            excessBytes -= fromExcess;
-            if (fromExcess == ownExcess) {
-                excess.remove(owner);
-            } else {
-                excess.put(owner, ownExcess - fromExcess);
-            }
-        }
+        excess.add(owner, -fromExcess);
     }
 
     long excessOf(ResourceOwner owner) {
-        return excessBytes == 0 ? 0 : excess.getOrDefault(owner, 0L);
+        return excess.heldBy(owner);
     }
 
     /// Returns the bytes of all owners within their shares.
@@ -100,11 +85,11 @@ final class MemoryLedger {
 
     /// Returns the excess of all owners.
     long excessBytes() {
-        return excessBytes;
+        return excess.total();
     }
 
     long usedBytes() {
-        return shares.used() + excessBytes;
+        return shares.used() + excess.total();
     }
 
     /// Returns the bytes that the owner itself holds. Those of an address exclude its client ids,
@@ -112,7 +97,7 @@ final class MemoryLedger {
     long usedBy(ResourceOwner owner) {
         long sharedBytes =
                 isAddressWithoutClientId(owner)
-                        ? withoutClientId.getOrDefault(owner, 0L)
+                        ? withoutClientId.heldBy(owner)
                         : shares.usedBy(owner);
         return sharedBytes + excessOf(owner);
     }

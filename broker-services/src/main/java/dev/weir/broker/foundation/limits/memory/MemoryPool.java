@@ -6,6 +6,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget.Admission;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget.PartialRequest;
 import dev.weir.common.limits.FairShare;
+import dev.weir.common.limits.OwnerLedger;
+import dev.weir.common.limits.OwnerQueue;
 import dev.weir.common.limits.ResourceOwner;
 
 import org.jspecify.annotations.Nullable;
@@ -14,10 +16,7 @@ import org.slf4j.LoggerFactory;
 
 import java.util.ArrayDeque;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -65,9 +64,8 @@ final class MemoryPool {
     @GuardedBy("this")
     private final FairShare resident;
 
-    /// The queues of the owners that wait, in the order in which they are served.
     @GuardedBy("this")
-    private final LinkedHashMap<ResourceOwner, TreeSet<Claim>> queues = new LinkedHashMap<>();
+    private final OwnerQueue<Claim> waiting = OwnerQueue.sortedBy(ORDER);
 
     /// The request that last exceeded its share, if it is incomplete. It may grow until it is
     /// complete, so one request can always finish.
@@ -81,7 +79,7 @@ final class MemoryPool {
     /// The bytes that each user or address has released since the last poll, while at least half of
     /// the limit was in use.
     @GuardedBy("this")
-    private final Map<ResourceOwner, Long> released = new HashMap<>();
+    private final OwnerLedger released = new OwnerLedger();
 
     /// The users and addresses that have been refused since the last poll.
     @GuardedBy("this")
@@ -149,8 +147,7 @@ final class MemoryPool {
     }
 
     synchronized boolean tryAcquire(Demand demand) {
-        return (demand.isStarted() || queues.isEmpty() || !queues.containsKey(demand.owner()))
-                && tryGrant(demand);
+        return (demand.isStarted() || waiting.sizeOf(demand.owner()) == 0) && tryGrant(demand);
     }
 
     synchronized Admission acquire(ResourceOwner owner, long bytes, Runnable continuation) {
@@ -165,7 +162,7 @@ final class MemoryPool {
             return Admission.REJECTED;
         }
         resident.add(owner, bytes);
-        enqueue(newClaim(new Demand(owner, bytes, bytes, null, true), continuation));
+        waiting.add(owner, newClaim(new Demand(owner, bytes, bytes, null, true), continuation));
         // It may fit now that the parent no longer decides, and no release may follow.
         scheduleRetry();
         return Admission.QUEUED;
@@ -178,7 +175,7 @@ final class MemoryPool {
             if (tryAcquire(demand)) {
                 admitted.add(continuation);
             } else {
-                enqueue(claim);
+                waiting.add(demand.owner(), claim);
                 scheduleRetry();
             }
         }
@@ -196,20 +193,11 @@ final class MemoryPool {
         return new Claim(demand, isExceeding(demand) ? -sequence : rank, sequence, continuation);
     }
 
-    @GuardedBy("this")
-    private void enqueue(Claim claim) {
-        queues.computeIfAbsent(claim.demand().owner(), _ -> new TreeSet<>(ORDER)).add(claim);
-    }
-
     void cancel(Claim claim) {
         var owner = claim.demand().owner();
         synchronized (this) {
-            var queue = queues.get(owner);
-            if (queue == null || !queue.remove(claim)) {
+            if (!waiting.remove(owner, claim)) {
                 return;
-            }
-            if (queue.isEmpty()) {
-                queues.remove(owner);
             }
         }
         release(owner, 0);
@@ -254,8 +242,8 @@ final class MemoryPool {
     /// Returns whether a waiting request was admitted, whose continuation [#release] must run.
     synchronized boolean discharge(ResourceOwner owner, long bytes) {
         if (bytes != 0) {
-            if (held.usedBytes() >= limitBytes / 2 && released.size() < MAX_RECORDED_OWNERS) {
-                released.merge(owner.withoutClientId(), bytes, Long::sum);
+            if (held.usedBytes() >= limitBytes / 2 && released.ownerCount() < MAX_RECORDED_OWNERS) {
+                released.add(owner.withoutClientId(), bytes);
             }
             held.subtract(owner, bytes);
             if (parent != null) {
@@ -281,37 +269,37 @@ final class MemoryPool {
     private boolean admitWaiting(int maxRefusals) {
         boolean isAnyAdmitted = false;
         int refusals = 0;
-        var system = queues.size() > 1 ? queues.get(ResourceOwner.SYSTEM) : null;
-        if (system != null && system.first().demand().neededBytes() > limitBytes / EXCESS_DIVISOR) {
-            queues.putFirst(ResourceOwner.SYSTEM, system);
+        if (waiting.sizeOf(ResourceOwner.SYSTEM) > 0
+                && nextDemandOf(ResourceOwner.SYSTEM).neededBytes() > limitBytes / EXCESS_DIVISOR) {
+            waiting.moveToFront(ResourceOwner.SYSTEM);
         }
-        while (refusals < Math.min(queues.size(), maxRefusals)) {
-            var turn = queues.firstEntry();
-            var queue = turn.getValue();
-            var demand = queue.first().demand();
+        while (refusals < Math.min(waiting.ownerCount(), maxRefusals)) {
+            var owner = waiting.nextOwner();
+            var demand = nextDemandOf(owner);
             if (tryGrant(demand)) {
-                admitted.add(queue.removeFirst().continuation());
-                resident.add(demand.owner(), demand.isResident() ? -demand.bytes() : 0);
+                admitted.add(waiting.take(owner).continuation());
+                resident.add(owner, demand.isResident() ? -demand.bytes() : 0);
                 isAnyAdmitted = true;
                 refusals = 0;
             } else {
+                waiting.moveToEnd(owner);
                 refusals++;
-            }
-            if (queue.isEmpty()) {
-                queues.remove(turn.getKey());
-            } else {
-                queues.putLast(turn.getKey(), queue);
             }
         }
         scheduleRetry();
         return isAnyAdmitted;
     }
 
+    @GuardedBy("this")
+    private Demand nextDemandOf(ResourceOwner owner) {
+        return waiting.firstOf(owner).demand();
+    }
+
     /// Retries later if a waiting request could fit without a release that reaches its queue. The
     /// parent's other children do not report their releases.
     @GuardedBy("this")
     private void scheduleRetry() {
-        if (!isRetryScheduled && queues.size() > (isParentFull ? 0 : MAX_REFUSALS)) {
+        if (!isRetryScheduled && waiting.ownerCount() > (isParentFull ? 0 : MAX_REFUSALS)) {
             isRetryScheduled = true;
             CompletableFuture.delayedExecutor(RETRY_MS, TimeUnit.MILLISECONDS).execute(this::retry);
         }
@@ -427,9 +415,8 @@ final class MemoryPool {
         if (isExcessSmall(0) || held.excessOf(owner) == 0) {
             return false;
         }
-        for (var queue : queues.values()) {
-            var demand = queue.first().demand();
-            if (!demand.owner().equals(owner) && needsExcess(demand)) {
+        for (var other : waiting.owners()) {
+            if (!other.equals(owner) && needsExcess(nextDemandOf(other))) {
                 return true;
             }
         }
@@ -473,20 +460,24 @@ final class MemoryPool {
     }
 
     synchronized boolean hasWaiters() {
-        return !queues.isEmpty();
+        return !waiting.isEmpty();
     }
 
     synchronized Set<ResourceOwner> waitingOwners() {
-        return new TreeSet<>(queues.keySet());
+        return new TreeSet<>(waiting.owners());
     }
 
     synchronized MemoryBudget.Activity pollActivity() {
-        released.values().removeIf(bytes -> bytes < limitBytes / PROGRESS_DIVISOR);
-        var waiting = new HashSet<ResourceOwner>();
-        queues.keySet().forEach(owner -> waiting.add(owner.withoutClientId()));
-        var activity =
-                new MemoryBudget.Activity(
-                        new HashSet<>(refused), new HashSet<>(released.keySet()), waiting);
+        var progressing = new HashSet<ResourceOwner>();
+        released.forEach(
+                (owner, bytes) -> {
+                    if (bytes >= limitBytes / PROGRESS_DIVISOR) {
+                        progressing.add(owner);
+                    }
+                });
+        var delayed = new HashSet<ResourceOwner>();
+        waiting.owners().forEach(owner -> delayed.add(owner.withoutClientId()));
+        var activity = new MemoryBudget.Activity(new HashSet<>(refused), progressing, delayed);
         released.clear();
         refused.clear();
         return activity;

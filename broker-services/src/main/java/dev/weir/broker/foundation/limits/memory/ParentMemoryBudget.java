@@ -3,7 +3,7 @@ package dev.weir.broker.foundation.limits.memory;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
-import dev.weir.common.limits.FairShare;
+import dev.weir.common.limits.OwnerLedger;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.common.limits.ResourceUsage;
 
@@ -55,7 +55,7 @@ public final class ParentMemoryBudget {
 
     /// The bytes of low priority that each user or address holds.
     @GuardedBy("this")
-    private final FairShare lowPriority = new FairShare(Long.MAX_VALUE);
+    private final OwnerLedger lowPriority = new OwnerLedger();
 
     /// The size that the reservation has once the owners have released enough.
     @GuardedBy("this")
@@ -138,7 +138,7 @@ public final class ParentMemoryBudget {
 
     /// Returns whether the owner's share has space for the bytes.
     synchronized boolean admits(ResourceOwner owner, long bytes, boolean isLowPriority) {
-        long lowBytes = lowPriority.usedBy(owner.withoutClientId());
+        long lowBytes = lowPriority.heldBy(owner.withoutClientId());
         long normalBytes = Math.max(0, ledger.sharedBy(owner) - lowBytes);
         long headroomBytes =
                 isLowPriority

@@ -3,15 +3,14 @@ package dev.weir.broker.foundation.limits.request;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
+import dev.weir.common.limits.OwnerLedger;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.mailbox.NamedThreadFactory;
 
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -42,7 +41,7 @@ public final class FairThreadPool {
     private final FairRequestQueue waiting = new FairRequestQueue(RequestScheduler.SLICE_NS);
 
     @GuardedBy("this")
-    private final Map<ResourceOwner, Integer> waitingCounts = new HashMap<>();
+    private final OwnerLedger waitingCounts = new OwnerLedger();
 
     /// The user or address of each running task.
     @GuardedBy("this")
@@ -76,11 +75,11 @@ public final class FairThreadPool {
     public Executor forOwner(ResourceOwner owner, int maxWaiting) {
         return task -> {
             synchronized (this) {
-                if (waitingCounts.getOrDefault(owner, 0) >= maxWaiting) {
+                if (waitingCounts.heldBy(owner) >= maxWaiting) {
                     throw new RejectedExecutionException(
                             maxWaiting + " tasks of this user are waiting");
                 }
-                waitingCounts.merge(owner, 1, Integer::sum);
+                waitingCounts.add(owner, 1);
                 waiting.add(owner, task);
                 startWaitingTasks();
             }
@@ -122,8 +121,7 @@ public final class FairThreadPool {
                 return;
             }
             running.add(next.owner().withoutClientId());
-            waitingCounts.computeIfPresent(
-                    next.owner(), (_, count) -> count == 1 ? null : count - 1);
+            waitingCounts.add(next.owner(), -1);
             threads.execute(() -> run(next));
         }
     }

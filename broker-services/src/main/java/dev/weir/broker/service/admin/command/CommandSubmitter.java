@@ -4,12 +4,12 @@ package dev.weir.broker.service.admin.command;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ControllerErrors;
 import dev.weir.broker.foundation.limits.ApiLimits;
+import dev.weir.broker.foundation.limits.request.OwnerTaskLimiter;
 import dev.weir.broker.foundation.metadata.AppliedOffsetTracker;
 import dev.weir.broker.foundation.metadata.CommandCombiner;
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.RequestContext;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandRejection;
 import dev.weir.metadata.controller.core.CommandResult;
@@ -37,9 +37,15 @@ public final class CommandSubmitter {
     /// How long to wait for this node's replicas to apply a change that is already committed.
     private static final long APPLY_TIMEOUT_MS = 10_000;
 
+    /// The commands that this node has at the controller for one user or address. More would fill
+    /// the controller's queue, and delay other users and nodes. Further commands wait here, while
+    /// their requests count against the sender's memory budget. A low number suffices, because one
+    /// command can fill a metadata batch.
+    private static final int MAX_IN_FLIGHT_PER_OWNER = 32;
+
     private final MetadataSource metadata;
     private final AppliedOffsetTracker appliedOffset;
-    private final InFlightCommandLimiter limiter = new InFlightCommandLimiter();
+    private final OwnerTaskLimiter limiter = new OwnerTaskLimiter(MAX_IN_FLIGHT_PER_OWNER);
     private final CommandCombiner combiner = new CommandCombiner();
 
     /// @param metadata provides the connection to the controller
@@ -81,8 +87,7 @@ public final class CommandSubmitter {
             ControllerCommand command, Duration timeout, RequestContext caller) {
         long deadlineMs = Clock.SYSTEM.monotonicMs() + timeout.toMillis();
         return limiter.submit(
-                caller.owner().withoutClientId(),
-                () -> send(command, deadlineMs - Clock.SYSTEM.monotonicMs()));
+                caller.owner(), () -> send(command, deadlineMs - Clock.SYSTEM.monotonicMs()));
     }
 
     private CompletionStage<CommandOutcome> send(ControllerCommand command, long timeoutMs) {
@@ -132,10 +137,6 @@ public final class CommandSubmitter {
                     case Principal.SuperUser _ -> MetadataChangeAuthor.Kind.SUPER_USER;
                     case Principal.Node _ -> MetadataChangeAuthor.Kind.NODE;
                 };
-        // An older controller rejects a command with a field that it does not know.
-        if (metadata.image().featureLevel() < FeatureLevels.CLIENT_ISOLATION_LEVEL) {
-            kind = MetadataChangeAuthor.Kind.UNKNOWN;
-        }
         return new ControllerCommand.Attributed(
                 command,
                 new MetadataChangeAuthor(

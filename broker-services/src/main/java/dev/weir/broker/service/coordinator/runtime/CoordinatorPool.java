@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.coordinator.runtime;
 
+import dev.weir.broker.foundation.limits.request.OwnerTaskLimiter;
 import dev.weir.broker.service.coordinator.runtime.core.CoordinatorShard;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.mailbox.NamedThreadFactory;
@@ -10,10 +11,8 @@ import dev.weir.metadata.watch.ImageListener;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 
@@ -37,9 +36,7 @@ public final class CoordinatorPool<
     private final List<NodeCoordinatorEnvironment> environments = new ArrayList<>();
     private final List<CoordinatorRuntime<S, E, F, R>> runtimes = new ArrayList<>();
     private final AtomicBoolean isSampleScheduled = new AtomicBoolean();
-
-    /// The end of the latest [#readAll] of each user or address that has one in progress.
-    private final Map<ResourceOwner, CompletableFuture<Void>> lastReads = new ConcurrentHashMap<>();
+    private final OwnerTaskLimiter fullReads = new OwnerTaskLimiter(1);
 
     /// @param name the name of the threads, without the prefix `weir-`
     /// @param definitions creates the definition for one thread
@@ -95,15 +92,12 @@ public final class CoordinatorPool<
     /// user or address do not overlap, because each may hold an entry for every key.
     public <T> CompletableFuture<Optional<List<T>>> readAll(
             ResourceOwner owner, Function<S, List<T>> query) {
-        var key = owner.withoutClientId();
-        var ended = new CompletableFuture<Void>();
-        var previous = lastReads.put(key, ended);
-        var empty = Optional.<List<T>>of(new ArrayList<>());
-        // A new task, so that a long queue of reads does not complete recursively.
-        var all =
-                previous == null
-                        ? CompletableFuture.completedFuture(empty)
-                        : previous.thenApplyAsync(_ -> empty, environments.getFirst());
+        return fullReads.submit(owner, () -> readEachRuntime(owner, query));
+    }
+
+    private <T> CompletableFuture<Optional<List<T>>> readEachRuntime(
+            ResourceOwner owner, Function<S, List<T>> query) {
+        var all = CompletableFuture.completedFuture(Optional.<List<T>>of(new ArrayList<>()));
         for (var runtime : runtimes) {
             all =
                     all.thenCompose(
@@ -112,11 +106,7 @@ public final class CoordinatorPool<
                                             ? CompletableFuture.completedFuture(before)
                                             : runtime.readInto(before.get(), owner, query));
         }
-        return all.whenComplete(
-                (_, _) -> {
-                    lastReads.remove(key, ended);
-                    ended.complete(null);
-                });
+        return all;
     }
 
     /// Runs a query on each shard that is loaded, and returns the results.

@@ -1,14 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.coordinator.runtime;
 
+import dev.weir.common.limits.OwnerQueue;
 import dev.weir.common.limits.ResourceOwner;
 
 import org.jspecify.annotations.Nullable;
-
-import java.util.ArrayDeque;
-import java.util.LinkedHashMap;
-import java.util.Queue;
-import java.util.SequencedMap;
 
 /// A task queue that serves users round-robin, so that a user with many tasks cannot starve the
 /// others. Each user's tasks are served in the order in which they were added.
@@ -19,14 +15,16 @@ import java.util.SequencedMap;
 /// Not thread-safe.
 final class FairTaskQueue {
 
-    /// The tasks by user or address, and then by client id. The first entries have the next turn.
-    private final SequencedMap<ResourceOwner, SequencedMap<ResourceOwner, Queue<Runnable>>> tasks =
-            new LinkedHashMap<>();
+    private final OwnerQueue<Runnable> tasks = OwnerQueue.fifo();
 
-    void add(ResourceOwner owner, Runnable task) {
-        tasks.computeIfAbsent(owner.withoutClientId(), _ -> new LinkedHashMap<>())
-                .computeIfAbsent(owner, _ -> new ArrayDeque<>())
-                .add(task);
+    /// The clients that have tasks, by user or address. This queue decides the turns.
+    private final OwnerQueue<ResourceOwner> clients = OwnerQueue.fifo();
+
+    void add(ResourceOwner client, Runnable task) {
+        if (tasks.sizeOf(client) == 0) {
+            clients.add(client.withoutClientId(), client);
+        }
+        tasks.add(client, task);
     }
 
     boolean isEmpty() {
@@ -35,19 +33,14 @@ final class FairTaskQueue {
 
     /// Removes the task that has the next turn, or returns null if there is none.
     @Nullable Runnable poll() {
-        var owner = tasks.pollFirstEntry();
-        if (owner == null) {
+        if (isEmpty()) {
             return null;
         }
-        var clients = owner.getValue();
-        var client = clients.pollFirstEntry();
-        var task = client.getValue().remove();
-        if (!client.getValue().isEmpty()) {
-            clients.putLast(client.getKey(), client.getValue());
+        var party = clients.nextOwner();
+        var client = clients.firstOf(party);
+        if (tasks.sizeOf(client) > 1) {
+            clients.add(party, client);
         }
-        if (!clients.isEmpty()) {
-            tasks.putLast(owner.getKey(), clients);
-        }
-        return task;
+        return tasks.take(clients.take(party));
     }
 }

@@ -4,15 +4,13 @@ package dev.weir.broker.service.group.core;
 import dev.weir.broker.service.coordinator.runtime.core.FairShareWithExcess;
 import dev.weir.broker.service.coordinator.runtime.core.ShardMemoryLimit;
 import dev.weir.broker.service.group.share.core.RecordMemoryBudget;
+import dev.weir.common.limits.OwnerLedger;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.common.limits.ResourceUsage;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
 
 import org.jspecify.annotations.Nullable;
-
-import java.util.HashMap;
-import java.util.Map;
 
 /// Limits the estimated heap usage of the consumer groups in one partition of `__consumer_offsets`,
 /// and divides it among their owners with a [FairShareWithExcess].
@@ -62,7 +60,7 @@ public final class GroupMemoryBudget {
     private final RecordMemoryBudget records;
 
     /// The temporary bytes that are counted in [#shares]. They are the first to be released.
-    private final Map<ResourceOwner, Long> beyondReserve = new HashMap<>();
+    private final OwnerLedger beyondReserve = new OwnerLedger();
 
     private volatile long usedBytes;
 
@@ -186,14 +184,11 @@ public final class GroupMemoryBudget {
     void addTemporarily(ResourceOwner owner, long bytes) {
         long beyondBytes =
                 bytes < 0
-                        ? Math.max(bytes, -beyondReserve.getOrDefault(owner, 0L))
+                        ? Math.max(bytes, -beyondReserve.heldBy(owner))
                         : bytesBeyondReserve(owner, bytes);
         reserve.add(owner, bytes - beyondBytes);
         if (beyondBytes != 0) {
-            beyondReserve.merge(
-                    owner,
-                    beyondBytes,
-                    (before, more) -> before + more == 0 ? null : before + more);
+            beyondReserve.add(owner, beyondBytes);
             add(owner, beyondBytes);
         }
         usedBytes = shares.total().used() + reserve.total().used();

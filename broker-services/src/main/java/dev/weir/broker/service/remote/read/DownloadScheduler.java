@@ -5,6 +5,7 @@ import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.limits.quota.core.TokenBucket;
 import dev.weir.broker.service.remote.read.DownloadResult.Cause;
 import dev.weir.common.limits.FairShare;
+import dev.weir.common.limits.OwnerQueue;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.replica.RemoteReader;
 import dev.weir.time.Clock;
@@ -20,8 +21,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SequencedMap;
-import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -103,8 +102,7 @@ final class DownloadScheduler {
     private final FairShare threads;
     private final TokenBucket rate;
     private final Map<ChunkCache.Entry, Download> unfinished = new LinkedHashMap<>();
-    private final SequencedMap<ResourceOwner, SequencedSet<Download>> queues =
-            new LinkedHashMap<>();
+    private final OwnerQueue<Download> queued = OwnerQueue.distinctFifo();
     private final List<Runnable> afterUnlock = new ArrayList<>();
     private @Nullable Future<?> timer;
     private long timerDelayMs = Long.MAX_VALUE;
@@ -166,8 +164,8 @@ final class DownloadScheduler {
     }
 
     private void startOrQueue(Download download) {
-        if (queues.containsKey(download.entry.owner) || !tryStart(download)) {
-            queues.computeIfAbsent(download.entry.owner, _ -> new LinkedHashSet<>()).add(download);
+        if (queued.sizeOf(download.entry.owner) > 0 || !tryStart(download)) {
+            queued.add(download.entry.owner, download);
         }
     }
 
@@ -178,18 +176,13 @@ final class DownloadScheduler {
         var download = unfinished.get(entry);
         if (download != null
                 && download.stage == Stage.QUEUED
-                && 4 * queueLength(owner) < queueLength(entry.owner) - 1
+                && 4 * queued.sizeOf(owner) < queued.sizeOf(entry.owner) - 1
                 && queueMemory.forOwner(owner).tryAcquireWithinShare(QUEUED_BYTES)) {
-            dequeue(download);
+            queued.remove(entry.owner, download);
             cache.release(queueMemory.forOwner(entry.owner), QUEUED_BYTES);
             entry.owner = owner;
             startOrQueue(download);
         }
-    }
-
-    private int queueLength(ResourceOwner owner) {
-        var queue = queues.get(owner);
-        return queue == null ? 0 : queue.size();
     }
 
     /// Starts one request for parts that no reader needs yet, as far as there is spare capacity.
@@ -200,7 +193,7 @@ final class DownloadScheduler {
             RemoteReader.Request request, List<RemotePart> parts, long windowBytes) {
         var owner = request.owner();
         // One thread of the owner's share remains for the parts that its readers wait for.
-        if (queues.containsKey(owner) || !threads.fitsOrdinaryShare(owner, 2) || isAboveRate()) {
+        if (queued.sizeOf(owner) > 0 || !threads.fitsOrdinaryShare(owner, 2) || isAboveRate()) {
             return false;
         }
         var started = new ArrayList<Download>();
@@ -276,25 +269,15 @@ final class DownloadScheduler {
                 });
     }
 
+    /// An owner whose download cannot start keeps its place, so it is the first when one can.
     private void startQueued() {
-        var turns = new ArrayDeque<>(queues.values());
+        var turns = new ArrayDeque<>(queued.owners());
         while (!turns.isEmpty()) {
-            var queue = turns.remove();
-            var next = queue.getFirst();
-            if (tryStart(next)) {
-                dequeue(next);
-                if (!queue.isEmpty()) {
-                    queues.putLast(next.entry.owner, queue);
-                    turns.add(queue);
-                }
+            var owner = turns.remove();
+            if (queued.sizeOf(owner) > 0 && tryStart(queued.firstOf(owner))) {
+                var _ = queued.take(owner);
+                turns.add(owner);
             }
-        }
-    }
-
-    private void dequeue(Download download) {
-        var queue = queues.get(download.entry.owner);
-        if (queue != null && queue.remove(download) && queue.isEmpty()) {
-            queues.remove(download.entry.owner);
         }
     }
 
@@ -407,7 +390,7 @@ final class DownloadScheduler {
     }
 
     private void discard(Download download) {
-        dequeue(download);
+        queued.remove(download.entry.owner, download);
         cache.remove(download.entry);
         finish(download);
     }
@@ -483,7 +466,7 @@ final class DownloadScheduler {
 
     /// Returns the number of downloads that have not started.
     synchronized int queuedCount() {
-        return queues.values().stream().mapToInt(Set::size).sum();
+        return queued.size();
     }
 
     /// Frees the cache. Running downloads free their memory when they end.

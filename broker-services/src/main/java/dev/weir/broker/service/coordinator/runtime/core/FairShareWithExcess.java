@@ -2,11 +2,10 @@
 package dev.weir.broker.service.coordinator.runtime.core;
 
 import dev.weir.common.limits.FairShare;
+import dev.weir.common.limits.OwnerLedger;
 import dev.weir.common.limits.ResourceOwner;
 
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Collectors;
 
 /// Divides a coordinator's memory among *owners* (users or clients). Like [FairShare], it allows
@@ -30,7 +29,7 @@ public final class FairShareWithExcess {
 
     private FairShare total;
     private FairShare withoutExcess;
-    private final Map<ResourceOwner, Long> excess = new HashMap<>();
+    private final OwnerLedger excess = new OwnerLedger();
 
     /// @param limitBytes at least 1
     public FairShareWithExcess(long limitBytes) {
@@ -64,7 +63,7 @@ public final class FairShareWithExcess {
     }
 
     private long excessOf(ResourceOwner owner) {
-        return excess.getOrDefault(owner, 0L);
+        return excess.heldBy(owner);
     }
 
     /// @param bytes negative to release
@@ -75,16 +74,7 @@ public final class FairShareWithExcess {
                         ? Math.max(bytes, -excessOf(owner))
                         : withoutExcess.fitsOrdinaryShare(owner, bytes) ? 0 : bytes;
         withoutExcess.add(owner, bytes - excessBytes);
-        addExcess(owner, excessBytes);
-    }
-
-    private void addExcess(ResourceOwner owner, long excessBytes) {
-        if (excessBytes != 0) {
-            excess.merge(
-                    owner,
-                    excessBytes,
-                    (before, more) -> before + more == 0 ? null : before + more);
-        }
+        excess.add(owner, excessBytes);
     }
 
     /// Changes the limit, and determines each owner's excess again. The smallest users and
@@ -114,6 +104,6 @@ public final class FairShareWithExcess {
         long shareBytes = Math.min(bytes, withoutExcess.ordinaryShareLeft(owner));
         total.add(owner, bytes);
         withoutExcess.add(owner, shareBytes);
-        addExcess(owner, bytes - shareBytes);
+        excess.add(owner, bytes - shareBytes);
     }
 }
