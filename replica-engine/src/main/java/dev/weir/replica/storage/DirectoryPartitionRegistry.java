@@ -30,7 +30,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -103,10 +102,6 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     @GuardedBy("applyLock")
     private final Set<TopicIdPartition> awaitingResignation = new HashSet<>();
 
-    /// Its calls for one partition do not overlap: they happen while metadata is applied or a
-    /// partition is reopened. A lazy open is the exception, but its partition is never tracked.
-    private final InitialCopyTracker initialCopies;
-
     /// The updates of the current image that are queued after those of the partitions in use.
     @GuardedBy("applyLock")
     private final List<Runnable> idleUpdates = new ArrayList<>();
@@ -162,12 +157,6 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
             Runnable onActivated) {
         this.directory = directory;
         this.context = context;
-        this.initialCopies =
-                new InitialCopyTracker(
-                        context.identity().nodeId(),
-                        directory,
-                        this::startsEmpty,
-                        context.onLogFailure());
         this.recovery = threads.recovery();
         this.highWatermarks = new ConcurrentHashMap<>(highWatermarks);
         this.strays = strays;
@@ -276,12 +265,6 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         if (isFirstImage) {
             filesAtStart = strays.onDiskAtStart();
             awaitsVerification = unverified;
-            for (var change : changes) {
-                if (change instanceof ReplicaAssignmentChange.Assigned found
-                        && filesAtStart.contains(found.id())) {
-                    initialCopies.recover(found);
-                }
-            }
         }
         hasAppliedImage = true;
         removals.values().removeIf(CompletableFuture::isDone);
@@ -409,16 +392,6 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     private Optional<Supplier<Activation>> assign(
             ReplicaAssignmentChange.Assigned next, boolean unverified) {
         var id = next.id();
-        if (initialCopies.onChanged(id, next.assignment())) {
-            LOG.atInfo()
-                    .addKeyValue("partition", id)
-                    .log(
-                            "Restarting the copy of a compacted partition, because node {} is now"
-                                    + " its leader",
-                            next.assignment().leaderId());
-            var uncleanEpoch = OptionalInt.of(next.assignment().uncleanEpoch());
-            unassign(id, nowMs -> RecordDisposer.removeReplica(directory, id, uncleanEpoch, nowMs));
-        }
         var last = assigned.put(id, next);
         if (last != null) {
             changePartition(last, next);
@@ -428,7 +401,6 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
             strays.discardLeftovers(id, next.assignment().uncleanEpoch());
         }
         strays.onAssigned(id);
-        initialCopies.onAdded(next);
         if (!isBeingRemoved(id) && !unverified && mayOpenLazily(next)) {
             open.put(id, lazy(next));
             return Optional.empty();
@@ -463,7 +435,6 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     @GuardedBy("applyLock")
     private void unassign(TopicIdPartition id, LongConsumer disposal) {
         assigned.remove(id);
-        initialCopies.onRemoved(id);
         highWatermarks.remove(id);
         pendingRetries.remove(id);
         corrupt.remove(id);
@@ -473,10 +444,6 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         quarantine.allowOpen(id);
 
         removals.merge(id, remove(id, disposal), CompletableFuture::allOf);
-    }
-
-    private boolean startsEmpty(TopicIdPartition id) {
-        return !quarantine.protects(id) && (isBeingRemoved(id) || !strays.mayHaveFiles(id));
     }
 
     @GuardedBy("applyLock")
@@ -552,7 +519,6 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         }
         Partition partition;
         try {
-            initialCopies.beforeOpen(next);
             partition =
                     quarantine.open(
                             next, unverifiedLogs.contains(next.id()), lastHighWatermark(next.id()));

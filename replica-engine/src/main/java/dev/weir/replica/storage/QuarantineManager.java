@@ -120,11 +120,7 @@ final class QuarantineManager {
         }
         try {
             requireVerifiedIfReplaceable(log, next);
-            if (next.hasPurgeOffsets()) {
-                log.inferLostCompactionState(highWatermark);
-            } else {
-                log.inferPurgeOffset(highWatermark);
-            }
+            log.inferLostCompactionState(highWatermark);
             if (isMarked) {
                 directory.markVerified(next.id());
             }
@@ -171,11 +167,6 @@ final class QuarantineManager {
                                     context.clocks().wallMs()));
         }
         partition.setRefilling(refilling.contains(partition.id()));
-    }
-
-    /// Returns whether the partition has quarantined files that its log has yet to replace.
-    boolean protects(TopicIdPartition id) {
-        return refilling.contains(id);
     }
 
     /// Makes the next [#open] treat the log as corrupt, even if recovery would accept it.

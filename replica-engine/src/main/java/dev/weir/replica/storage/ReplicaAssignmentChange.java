@@ -23,25 +23,21 @@ public sealed interface ReplicaAssignmentChange {
     ///
     /// @param mustReportTornTail whether elections rely on this log to be complete, so that it must
     ///   stay closed if it ends in invalid bytes
-    /// @param hasPurgeOffsets whether every possible leader detects a copy that may have missed a
-    ///   removed tombstone
     record Assigned(
             TopicIdPartition id,
             PartitionAssignment assignment,
             PartitionConfig config,
             LogConfig logConfig,
-            boolean mustReportTornTail,
-            boolean hasPurgeOffsets)
+            boolean mustReportTornTail)
             implements ReplicaAssignmentChange {
 
-        /// Creates the change for a replica that may truncate a torn tail, and whose leaders have
-        /// purge offsets.
+        /// Creates the change for a replica that may truncate a torn tail.
         public Assigned(
                 TopicIdPartition id,
                 PartitionAssignment assignment,
                 PartitionConfig config,
                 LogConfig logConfig) {
-            this(id, assignment, config, logConfig, false, true);
+            this(id, assignment, config, logConfig, false);
         }
 
         /// Returns the mode in which the log is opened.

@@ -91,15 +91,6 @@ final class StrayPartitionTracker {
         }
     }
 
-    /// Returns whether a partition has files in this directory, or the disk fails to tell.
-    boolean mayHaveFiles(TopicIdPartition id) {
-        try {
-            return hasFiles(id);
-        } catch (LogException _) {
-            return true;
-        }
-    }
-
     private boolean hasFiles(TopicIdPartition id) {
         return directory.disk().isDirectory(directory.path().resolve(id.directoryName()));
     }

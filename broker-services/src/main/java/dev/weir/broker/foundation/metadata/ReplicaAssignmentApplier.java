@@ -3,7 +3,6 @@ package dev.weir.broker.foundation.metadata;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigScope;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.config.TopicDefaults;
 import dev.weir.metadata.image.BrokerState;
@@ -257,15 +256,13 @@ public final class ReplicaAssignmentApplier {
                                             fileConfigs,
                                             key.topicId(),
                                             key.replicationFactor()));
-            boolean hasRecoveryLevel = image.featureLevel() >= FeatureLevels.RECOVERY_LEVEL;
             assigned.add(
                     new ReplicaAssignmentChange.Assigned(
                             id,
                             assignment(state, image.brokers()),
                             topic.partition(),
                             topic.log(),
-                            hasRecoveryLevel && state.mustRecordTornTail(nodeId),
-                            hasRecoveryLevel));
+                            state.mustRecordTornTail(nodeId)));
         }
     }
 
