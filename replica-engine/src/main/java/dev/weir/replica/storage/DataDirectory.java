@@ -4,16 +4,11 @@ package dev.weir.replica.storage;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.limits.DiskReserve;
 import dev.weir.common.timeline.TimelineHistory;
-import dev.weir.diskspace.Ballast;
 import dev.weir.log.DirectoryShortage;
 import dev.weir.log.FlushTicket;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.checkpoint.BootId;
-import dev.weir.log.checkpoint.CheckpointFile;
-import dev.weir.log.checkpoint.CheckpointedOffsets;
-import dev.weir.log.checkpoint.DiskFailureMarker;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
-import dev.weir.log.checkpoint.OffsetCheckpoint;
 import dev.weir.log.checkpoint.ShutdownStateMarker;
 import dev.weir.log.disk.BallastDisk;
 import dev.weir.log.disk.Disk;
@@ -23,12 +18,9 @@ import dev.weir.log.disk.WritePriority;
 import dev.weir.log.error.LogException;
 import dev.weir.log.journal.Journal;
 import dev.weir.log.journal.JournalFile;
-import dev.weir.log.journal.LostJournalMarker;
-import dev.weir.log.journal.TornJournalMarker;
 import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.mailbox.IdleAwarePeriodicTask;
 import dev.weir.mailbox.PeriodicTask;
-import dev.weir.mailbox.ScanPacer;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.CompactionScheduler;
 import dev.weir.replica.FlushScheduler;
@@ -46,14 +38,11 @@ import dev.weir.time.Clock;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -62,10 +51,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 
-/// One open, locked data directory of a node. Owns the partitions in it, their threads, and the
-/// periodic checkpoint, retention and scrubbing tasks.
+/// One open, locked data directory of a node. It creates the components that manage the directory's
+/// partitions, schedules their periodic tasks, and records how the process has started and stopped.
 ///
 /// To start, call [#open], register with the controller using [#startupState], and call
 /// [#onRegistered]. Then apply metadata to [#partitions], starting with a complete image that is at
@@ -96,73 +84,27 @@ public final class DataDirectory implements AutoCloseable {
 
     private static final long STRAY_CHECK_MS = TimeUnit.MINUTES.toMillis(10);
 
-    /// Entries that do not prevent formatting: those that file systems create in their root, the
-    /// ballast, and leftovers of an interrupted format.
-    private static final Set<String> IGNORED_ENTRIES =
-            Set.of(
-                    "lost+found",
-                    RealDisk.LOCK_FILE,
-                    Ballast.FILE,
-                    Ballast.DIRECTORY,
-                    LogDirectoryIdentity.FILE + CheckpointFile.TMP_SUFFIX);
-
-    private static final String CLOCK_CHECKPOINT_FILE = "known-time";
-
-    /// The directory's own state files, as opposed to those of its partitions.
-    private static final Set<String> OWN_FILES =
-            Set.of(
-                    LogDirectoryIdentity.FILE,
-                    ShutdownStateMarker.FILE,
-                    DiskFailureMarker.FILE,
-                    DiskFailureMarker.UNVERIFIED_FILE,
-                    TornJournalMarker.FILE,
-                    LostJournalMarker.FILE,
-                    OffsetCheckpoint.HIGH_WATERMARK_FILE,
-                    OffsetCheckpoint.RECOVERY_POINT_FILE,
-                    JournalFile.NAME,
-                    JournalFile.CHECKPOINT_NAME,
-                    ExtraDirectoriesFile.FILE,
-                    MetadataOriginMarker.FILE,
-                    CLOCK_CHECKPOINT_FILE);
-
     private final LogDirectory directory;
     private final ShutdownStateMarker marker;
-    private final HighWatermarkCheckpointer highWatermarks;
-    private final PartitionMaintenance maintenance;
-    private final StorageExecutors threads;
-    private final DirectoryPartitionRegistry partitions;
-    private final StrayPartitionTracker strays;
-    private final DirectoryScrubber scrubber;
-    private volatile String lastCorruption = "";
-    private final CheckpointFile clockCheckpoint;
-    private final ClockMonitor clock;
     private final DirectoryStartupState startupState;
-    private final DirectoryDependencies ports;
+    private final StorageExecutors threads;
+    private final PartitionTable table;
+    private final DirectoryPartitionRegistry partitions;
+    private final DirectoryFailureHandler failures;
+    private final StrayPartitionTracker strays;
+    private final OriginRecorder origin;
+    private final PartitionMaintenance maintenance;
+    private final PartitionCheckpointer checkpointer;
+    private final ClockCheckpointer clockCheckpointer;
+    private final DirectoryScrubber scrubber;
     private final FlushLatencyTracker flushTimes = new FlushLatencyTracker(Clock.SYSTEM);
     private final LongAdder committedTruncations = new LongAdder();
-    private final AtomicBoolean failed = new AtomicBoolean();
     private final IdleAwarePeriodicTask ticks;
     private final IdleAwarePeriodicTask checkpoints;
     private final IdleAwarePeriodicTask journalCheckpoints;
 
-    /// Whether the last checkpoint run found no partitions. Accessed only by the checkpoint task.
-    private boolean isCheckpointed;
-
-    /// Whether the last checkpoint wrote all its files. Accessed only by the checkpoint task.
-    private boolean isCheckpointComplete;
-
-    private final ScanPacer checkpointPacer = new ScanPacer();
-    private final Clocks clocks;
-
+    /// Whether the controller has confirmed the registration that reported [#startupState].
     private final AtomicBoolean confirmed = new AtomicBoolean();
-
-    /// Accessed only by the tasks of [#runInBackground].
-    private Optional<List<OrphanedPartition>> reportedOrphans = Optional.empty();
-
-    /// The timelines and the offset of an image.
-    private record AppliedImage(TimelineHistory timelines, long offset) {}
-
-    private volatile AppliedImage applied = new AppliedImage(TimelineHistory.NONE, 0);
 
     private DataDirectory(
             DataDirectoryConfig config,
@@ -170,8 +112,6 @@ public final class DataDirectory implements AutoCloseable {
             StorageExecutors threads,
             LogDirectory directory) {
         this.threads = threads;
-        this.ports = environment.ports();
-        this.clocks = environment.clocks();
         this.directory = directory;
         // Use the directory's disk, so that an I/O error on these files fails the directory just as
         // one on a log does.
@@ -188,56 +128,33 @@ public final class DataDirectory implements AutoCloseable {
                         directory.isUnverified(),
                         directory.hasTornJournal(),
                         marker.markStarted(environment.incarnation()));
-        clockCheckpoint = new CheckpointFile(disk, config.path(), CLOCK_CHECKPOINT_FILE, "TIME", 1);
-        clock = new ClockMonitor(readClockCheckpoint(), environment.clocks());
-        var context =
-                new PartitionContext(
-                        new ReplicaIdentity(
-                                config.nodeId(),
-                                startupState.incarnation(),
-                                startupState.directoryId()),
-                        new PartitionExecutors(
-                                threads.workers(),
-                                this::scheduleFirstAppend,
-                                threads.readers(),
-                                threads.recovery(),
-                                new CompactionScheduler(threads.cleaner()),
-                                threads.delayed()),
-                        new FlushScheduler(
-                                threads.flushes(),
-                                config.flushThreads(),
-                                flushTimes::run,
-                                directory::groupFlush,
-                                new JournalQueue(
-                                        threads.flushes(),
-                                        this::flushToJournal,
-                                        threads.journalTimer())),
-                        ports.partitions(),
-                        this::onLogFailure,
-                        committedTruncations::increment,
-                        environment
-                                .clocks()
-                                .withExpiryGuard(clock::mayExpire)
-                                .withTimeoutExtension(ports.timeoutExtensionMs()),
-                        ReplicaLimits.DEFAULT.withLagTime(config.replicaLagTimeMaxMs()),
-                        PartitionContext.MAILBOX_CAPACITY,
-                        config.maxBatchBytes());
-        strays = new StrayPartitionTracker(directory, context.clocks(), ports.inOtherDirectory());
-        var stored = new CheckpointedOffsets(OffsetCheckpoint.highWatermarks(disk, config.path()));
+        clockCheckpointer = new ClockCheckpointer(directory, environment.clocks());
+        table = new PartitionTable(this::onPartitionActivated);
+        failures =
+                new DirectoryFailureHandler(
+                        directory, table, () -> scrubber().wake(), environment.ports().onFailed());
+        var context = partitionContext(config, environment);
+        strays =
+                new StrayPartitionTracker(
+                        directory, context.clocks(), environment.ports().inOtherDirectory());
+        origin = new OriginRecorder(directory, strays, this::runInBackground);
+        var highWatermarks = new HighWatermarkCheckpointer(directory, table);
         partitions =
                 new DirectoryPartitionRegistry(
+                        directory, context, threads, table, highWatermarks, strays);
+        checkpointer =
+                new PartitionCheckpointer(
                         directory,
-                        context,
-                        threads,
-                        stored.toMap(),
-                        strays,
-                        this::onPartitionActivated);
-        highWatermarks = new HighWatermarkCheckpointer(stored, partitions);
-        maintenance = new PartitionMaintenance(partitions, disk, context);
+                        table,
+                        highWatermarks,
+                        partitions.repairs(),
+                        failures,
+                        environment.clocks());
+        maintenance = new PartitionMaintenance(table, disk, context);
         scrubber =
                 new DirectoryScrubber(
-                        partitions,
-                        this::onLogFailure,
+                        table,
+                        failures::onLogFailure,
                         environment.clocks(),
                         config.scrubRate(),
                         threads);
@@ -246,14 +163,14 @@ public final class DataDirectory implements AutoCloseable {
                         threads.timer(),
                         TICK_MS,
                         "partition ticks",
-                        () -> !partitions.activity().isEmpty(),
+                        () -> !table.activity().isEmpty(),
                         maintenance::tick);
         checkpoints =
                 new IdleAwarePeriodicTask(
                         threads.checkpoints(),
                         CHECKPOINT_MS,
                         "checkpoints",
-                        () -> !isCheckpointed || !partitions.isEmpty(),
+                        checkpointer::hasWork,
                         this::checkpoint);
         journalCheckpoints =
                 new IdleAwarePeriodicTask(
@@ -263,7 +180,38 @@ public final class DataDirectory implements AutoCloseable {
                         () ->
                                 directory.failure().isEmpty()
                                         && directory.journal().needsCheckpoint(),
-                        () -> runGuarded(directory.journal()::checkpoint));
+                        () -> failures.runGuarded(directory.journal()::checkpoint));
+    }
+
+    private PartitionContext partitionContext(DataDirectoryConfig config, Environment environment) {
+        var ports = environment.ports();
+        return new PartitionContext(
+                new ReplicaIdentity(
+                        config.nodeId(), startupState.incarnation(), startupState.directoryId()),
+                new PartitionExecutors(
+                        threads.workers(),
+                        this::scheduleFirstAppend,
+                        threads.readers(),
+                        threads.recovery(),
+                        new CompactionScheduler(threads.cleaner()),
+                        threads.delayed()),
+                new FlushScheduler(
+                        threads.flushes(),
+                        config.flushThreads(),
+                        flushTimes::run,
+                        directory::groupFlush,
+                        new JournalQueue(
+                                threads.flushes(), this::flushToJournal, threads.journalTimer())),
+                ports.partitions(),
+                failures::onLogFailure,
+                committedTruncations::increment,
+                environment
+                        .clocks()
+                        .withExpiryGuard(clock()::mayExpire)
+                        .withTimeoutExtension(ports.timeoutExtensionMs()),
+                ReplicaLimits.DEFAULT.withLagTime(config.replicaLagTimeMaxMs()),
+                PartitionContext.MAILBOX_CAPACITY,
+                config.maxBatchBytes());
     }
 
     /// The external dependencies of a data directory, which tests can replace.
@@ -310,41 +258,13 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     public static void format(Disk disk, Path path, Path metadata, LogDirectoryIdentity identity) {
-        disk.createDirectories(path);
-        // The first check keeps the lock file out of a directory that is refused. The second one
-        // detects a process that has formatted the directory in between.
-        requireEmpty(disk, path, metadata);
-        try (var _ = disk.lock(path)) {
-            requireEmpty(disk, path, metadata);
-            identity.writeTo(disk, path);
-        }
-    }
-
-    private static void requireEmpty(Disk disk, Path path, Path metadata) {
-        if (!(LogDirectoryIdentity.read(disk, path)
-                instanceof LogDirectoryIdentity.ReadOutcome.Missing)) {
-            throw new StorageException.AlreadyFormatted(path);
-        }
-        var metadataPath = metadata.toAbsolutePath().normalize();
-        for (var entry : disk.list(path)) {
-            var name = String.valueOf(entry.getFileName());
-            if (!IGNORED_ENTRIES.contains(name)
-                    && !metadataPath.startsWith(entry.toAbsolutePath().normalize())) {
-                throw new StorageException.NotEmpty(path, name);
-            }
-        }
+        DirectoryFormat.format(disk, path, metadata, identity);
     }
 
     /// Returns whether the storage engine creates an entry of this name in a data directory: a
     /// partition, also a quarantined or deleted one, or a state file. The lock file is excluded.
     public static boolean isOwnEntry(String name) {
-        int dot = name.indexOf('.');
-        return TopicIdPartition.ofDirectoryName(dot < 0 ? name : name.substring(0, dot)).isPresent()
-                || OWN_FILES.stream()
-                        .anyMatch(
-                                file ->
-                                        name.equals(file)
-                                                || name.equals(file + CheckpointFile.TMP_SUFFIX));
+        return DirectoryFormat.isOwnEntry(name);
     }
 
     /// Reads a directory's identity without locking it.
@@ -352,13 +272,7 @@ public final class DataDirectory implements AutoCloseable {
     /// @return empty if the directory is not formatted or does not exist
     /// @throws StorageException.CorruptIdentity if the identity file is corrupt
     public static Optional<LogDirectoryIdentity> identityOf(Path path) {
-        return switch (LogDirectoryIdentity.read(new RealDisk(), path)) {
-            case LogDirectoryIdentity.ReadOutcome.Present(var identity) -> Optional.of(identity);
-            case LogDirectoryIdentity.ReadOutcome.Foreign(var identity, _) -> Optional.of(identity);
-            case LogDirectoryIdentity.ReadOutcome.Missing _ -> Optional.empty();
-            case LogDirectoryIdentity.ReadOutcome.Corrupt(var reason) ->
-                    throw new StorageException.CorruptIdentity(path, reason);
-        };
+        return DirectoryFormat.identityOf(path);
     }
 
     /// Checks that a directory belongs to this node, locks it, and determines how the previous
@@ -388,7 +302,7 @@ public final class DataDirectory implements AutoCloseable {
             StorageExecutors threads,
             LongSupplier nonces) {
         try {
-            checkIdentity(config, environment.disk());
+            DirectoryFormat.checkIdentity(config, environment.disk());
             var opened = create(config, environment, threads, nonces);
             opened.startTimers(config.retentionCheckMs());
             return opened;
@@ -425,21 +339,6 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    private static void checkIdentity(DataDirectoryConfig config, Disk disk) {
-        var path = config.path();
-        switch (LogDirectoryIdentity.read(disk, path, config.clusterId(), config.nodeId())) {
-            case LogDirectoryIdentity.ReadOutcome.Present _ -> {
-                // The directory belongs to this node.
-            }
-            case LogDirectoryIdentity.ReadOutcome.Missing _ ->
-                    throw new StorageException.NotFormatted(path);
-            case LogDirectoryIdentity.ReadOutcome.Corrupt(String reason) ->
-                    throw new StorageException.CorruptIdentity(path, reason);
-            case LogDirectoryIdentity.ReadOutcome.Foreign(_, String reason) ->
-                    throw new StorageException.ForeignDirectory(reason);
-        }
-    }
-
     private static LastShutdown lastShutdown(ShutdownStateMarker marker) {
         return switch (marker.previousShutdown()) {
             case NEVER_RAN -> LastShutdown.NEW;
@@ -462,7 +361,7 @@ public final class DataDirectory implements AutoCloseable {
     /// closing.
     void runInBackground(Runnable task) {
         try {
-            threads.checkpoints().execute(() -> runGuarded(task));
+            threads.checkpoints().execute(() -> failures.runGuarded(task));
         } catch (RejectedExecutionException closing) {
             LOG.debug("Skipped a background task because the data directory is closing", closing);
         }
@@ -473,8 +372,8 @@ public final class DataDirectory implements AutoCloseable {
     void freeSpace() {
         runInBackground(
                 () -> {
-                    if (!failed.get() && disk().usableBytes(path()) == 0) {
-                        partitions.openPartitions().forEach(LocalPartition::freeSpace);
+                    if (!failures.hasFailed() && disk().usableBytes(path()) == 0) {
+                        table.openPartitions().forEach(LocalPartition::freeSpace);
                         directory.journal().release();
                     }
                 });
@@ -499,7 +398,7 @@ public final class DataDirectory implements AutoCloseable {
             if (directory.failure().isEmpty()) {
                 throw e;
             }
-            onLogFailure(e);
+            failures.onLogFailure(e);
         }
 
         partitions.onRegistered(metadataOffset);
@@ -509,43 +408,20 @@ public final class DataDirectory implements AutoCloseable {
     /// in the background if it has changed, and then deletes the strays that were reassigned.
     ///
     /// @param isReassigned see [StrayPartitionTracker#deleteReassigned]
-    /// @param onRecorded runs after that if [StrayPartitionTracker#orphans] has changed, and the
-    ///   first time
+    /// @param onRecorded see [OriginRecorder#onImageApplied]
     void onImageApplied(
             TimelineHistory timelines,
             long offset,
             Predicate<TopicIdPartition> isReassigned,
             Runnable onRecorded) {
-        applied = new AppliedImage(timelines, offset);
         partitions.onImageApplied();
-        if (!failed.get() && strays.isOriginOutdated(timelines)) {
-            runInBackground(
-                    () -> {
-                        try {
-                            // The latest image, so that one write covers a burst of changes.
-                            var latest = applied;
-                            strays.recordOrigin(latest.timelines(), latest.offset());
-                        } catch (LogException.DiskFullException e) {
-                            LOG.debug(
-                                    "No disk space to write the metadata-origin file; retrying at"
-                                            + " the next metadata change",
-                                    e);
-                        } finally {
-                            if (haveOrphansChanged()) {
-                                onRecorded.run();
-                            }
-                        }
-                    });
+        if (failures.hasFailed()) {
+            return;
         }
-        if (!failed.get() && strays.hasDeletable()) {
+        origin.onImageApplied(timelines, offset, onRecorded);
+        if (strays.hasDeletable()) {
             runInBackground(() -> strays.deleteReassigned(isReassigned));
         }
-    }
-
-    private boolean haveOrphansChanged() {
-        var previous = reportedOrphans;
-        reportedOrphans = Optional.of(strays.orphans());
-        return !reportedOrphans.equals(previous);
     }
 
     LogDirectory logs() {
@@ -556,22 +432,11 @@ public final class DataDirectory implements AutoCloseable {
     /// only orphans. Blocks on the disk.
     Optional<DirectoryOrigin> origin() {
         try {
-            return MetadataOriginMarker.read(directory).flatMap(this::origin);
+            return origin.read();
         } catch (LogException e) {
-            onLogFailure(e);
+            failures.onLogFailure(e);
             return Optional.empty();
         }
-    }
-
-    private Optional<DirectoryOrigin> origin(MetadataOriginMarker stored) {
-        var topicIds =
-                directory.partitions().stream()
-                        .filter(id -> !stored.orphans().contains(id))
-                        .map(TopicIdPartition::topicId)
-                        .collect(Collectors.toSet());
-        return stored.position()
-                .filter(_ -> !topicIds.isEmpty())
-                .map(position -> new DirectoryOrigin(path(), position, topicIds));
     }
 
     StrayPartitionTracker strays() {
@@ -591,7 +456,7 @@ public final class DataDirectory implements AutoCloseable {
     /// Returns the monitor that decides whether the wall clock is reliable enough for time-based
     /// deletion.
     public ClockMonitor clock() {
-        return clock;
+        return clockCheckpointer.monitor();
     }
 
     /// Returns the tracker of this directory's flush latency.
@@ -635,7 +500,7 @@ public final class DataDirectory implements AutoCloseable {
 
     /// Returns whether the directory has failed, after which its replicas acknowledge no writes.
     public boolean hasFailed() {
-        return failed.get();
+        return failures.hasFailed();
     }
 
     /// Returns the lack of space that has failed the directory, if that is the cause.
@@ -648,47 +513,27 @@ public final class DataDirectory implements AutoCloseable {
         return threads.awaitStopped(timeoutMs);
     }
 
-    private void onLogFailure(LogException failure) {
-        if (failure instanceof LogException.CorruptLogException) {
-            var message = failure.getMessage() + "";
-            if (!message.equals(lastCorruption)) {
-                // Log only once, because reads keep hitting the corruption until it is repaired.
-                lastCorruption = message;
-                LOG.warn("Detected corruption in a log: {}", message);
-            }
-            scrubber.wake();
-            return;
-        }
-        var first = directory.failure();
-        if (first.isPresent() && failed.compareAndSet(false, true)) {
-            partitions.onDirectoryFailed(first.get().getMessage() + "");
-            ports.onFailed().accept(startupState.directoryId());
-        } else if (first.isEmpty()) {
-            LOG.warn("A log operation failed, but its data directory is still online", failure);
-        }
-    }
-
     private void startTimers(long retentionCheckMs) {
         checkpoints.wake();
         scrubber.start();
         schedule(REOPEN_MS, "reopening of offline partitions", partitions::reopen);
         schedule(CHECK_MS, "directory checks", this::check);
         schedule(retentionCheckMs, "retention", maintenance::clean);
-        schedule(CLOCK_CHECKPOINT_MS, "clock checkpoint", this::writeClockCheckpoint);
+        schedule(CLOCK_CHECKPOINT_MS, "clock checkpoint", clockCheckpointer::checkpoint);
         schedule(STRAY_CHECK_MS, "deletion of expired files", this::deleteExpired);
     }
 
     /// Removes the stray partitions and the quarantine entries that have expired.
     void deleteExpired() {
         partitions.removeStrays();
-        if (!failed.get() && clock.mayExpire()) {
-            RecordDisposer.deleteExpired(directory, clock.trustedWallMs());
+        if (!failures.hasFailed() && clock().mayExpire()) {
+            RecordDisposer.deleteExpired(directory, clock().trustedWallMs());
         }
     }
 
     private void check() {
-        runGuarded(this::checkFiles);
-        runGuarded(this::checkSpace);
+        failures.runGuarded(this::checkFiles);
+        failures.runGuarded(this::checkSpace);
         maintenance.checkCompaction();
         maintenance.refreshFollowerHeadroom();
     }
@@ -696,13 +541,14 @@ public final class DataDirectory implements AutoCloseable {
     /// Updates [Disk#headroomBytes], so that coordinators notice freed space without a write.
     private void checkSpace() {
         var disk = directory.disk();
-        if (!failed.get() && disk.headroomBytes(WritePriority.NORMAL) < SPACE_CHECK_BELOW_BYTES) {
+        if (!failures.hasFailed()
+                && disk.headroomBytes(WritePriority.NORMAL) < SPACE_CHECK_BELOW_BYTES) {
             var _ = disk.usableBytes(directory.path());
         }
     }
 
     private void checkFiles() {
-        if (!failed.get()) {
+        if (!failures.hasFailed()) {
             partitions.repairs().checkFiles();
             directory.journal().replaceIfLost();
         }
@@ -713,33 +559,9 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     private void schedule(long periodMs, String name, Runnable task) {
-        var _ = PeriodicTask.start(threads.checkpoints(), periodMs, name, () -> runGuarded(task));
-    }
-
-    /// Reads the last trusted wall-clock time. A corrupt file is treated as missing, so the current
-    /// clock is trusted.
-    private OptionalLong readClockCheckpoint() {
-        return clockCheckpoint.read() instanceof CheckpointFile.ReadOutcome.Present(_, var payload)
-                        && payload.remaining() >= Long.BYTES
-                ? OptionalLong.of(payload.getLong())
-                : OptionalLong.empty();
-    }
-
-    private void writeClockCheckpoint() {
-        clock.mayExpire();
-        clockCheckpoint.write(
-                ByteBuffer.allocate(Long.BYTES).putLong(clock.trustedWallMs()).array());
-    }
-
-    /// Returns whether the task succeeded.
-    private boolean runGuarded(Runnable task) {
-        try {
-            task.run();
-            return true;
-        } catch (LogException e) {
-            onLogFailure(e);
-            return false;
-        }
+        var _ =
+                PeriodicTask.start(
+                        threads.checkpoints(), periodMs, name, () -> failures.runGuarded(task));
     }
 
     private List<FlushTicket> flushToJournal(List<FlushTicket> tickets) {
@@ -755,50 +577,8 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     private void checkpoint() {
-        if (checkpointPacer.isDue(clocks.monotonicMs())) {
-            isCheckpointComplete = writeCheckpoints();
-        }
-        maintenance.onCheckpoint(isCheckpointComplete);
-        runGuarded(this::checkSpace);
-    }
-
-    /// Returns whether all files were written.
-    private boolean writeCheckpoints() {
-        long startMs = clocks.monotonicMs();
-        // Set before writing, so that the removal of the last partition is followed by one more
-        // checkpoint.
-        isCheckpointed = partitions.isEmpty() && partitions.activity().isEmpty();
-        var active = partitions.activity().list();
-        partitions.repairs().onActive(active);
-        var logs = active.stream().map(LocalPartition::log).toList();
-        boolean isComplete = runGuarded(() -> directory.checkpoint(logs));
-        isComplete &= runGuarded(this::checkpointHighWatermarks);
-        isComplete &= tryCheckpointReconciledEpochs(active);
-        checkpointPacer.onScanned(active.size(), startMs, clocks.monotonicMs());
-        return isComplete;
-    }
-
-    private synchronized boolean tryCheckpointReconciledEpochs(List<LocalPartition> changed) {
-        try {
-            for (var partition : changed) {
-                if (!failed.get()) {
-                    partition.log().checkpointReconciledEpoch();
-                }
-            }
-            return true;
-        } catch (LogException.MissingFileException | LogException.DiskFullException e) {
-            LOG.debug(
-                    "Failed to write a reconciled-epoch file; retrying at the next checkpoint", e);
-        } catch (LogException e) {
-            onLogFailure(e);
-        }
-        return false;
-    }
-
-    private void checkpointHighWatermarks() {
-        if (!failed.get()) {
-            highWatermarks.checkpoint();
-        }
+        maintenance.onCheckpoint(checkpointer.checkpoint());
+        failures.runGuarded(this::checkSpace);
     }
 
     /// Flushes and closes every partition, and writes the checkpoints and the clean-shutdown
@@ -818,11 +598,11 @@ public final class DataDirectory implements AutoCloseable {
                         || partitions.hasOpenedAllLogs();
         clean &=
                 PartitionShutdown.await(
-                        "partitions to finish opening", partitions.closeLazyPartitions());
-        var open = partitions.openPartitions();
-        var _ = tryCheckpointReconciledEpochs(open);
+                        "partitions to finish opening", table.closeLazyPartitions());
+        var open = table.openPartitions();
+        var _ = checkpointer.tryCheckpointReconciledEpochs(open);
         clean &= PartitionShutdown.close(open, directory.disk(), threads.recovery());
-        clean &= !partitions.hasOffline();
+        clean &= !table.hasOffline();
         clean &= open.stream().allMatch(partition -> partition.log().failure().isEmpty());
         try {
             finish(clean && confirmed.get());
@@ -833,9 +613,9 @@ public final class DataDirectory implements AutoCloseable {
 
     private void finish(boolean clean) {
         try {
-            checkpointHighWatermarks();
-            if (confirmed.get() && !failed.get()) {
-                writeClockCheckpoint();
+            checkpointer.checkpointHighWatermarks();
+            if (confirmed.get() && !failures.hasFailed()) {
+                clockCheckpointer.checkpoint();
             }
             // A flush while closing the logs may have been the first to fail, and no callback
             // reports that.

@@ -6,54 +6,41 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.DiskAdmission;
 import dev.weir.log.LogDirectory;
-import dev.weir.log.error.LogException;
-import dev.weir.log.recovery.TornTailException;
 import dev.weir.mailbox.TurnBatch;
 import dev.weir.replica.Partition;
-import dev.weir.replica.PartitionStatus.Fault;
 import dev.weir.replica.ReplicaSalvage;
 import dev.weir.replica.core.partition.PartitionAssignment;
-import dev.weir.replica.quarantine.QuarantinePolicy;
-import dev.weir.replica.quarantine.RecordDisposer;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.PartitionContext;
+import dev.weir.replica.storage.PartitionOpener.Activation;
 
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
-/// The [PartitionRegistry] of one data directory. Opens, updates and removes its partitions as the
-/// cluster metadata changes.
+/// The [PartitionRegistry] of one data directory. It holds the last applied assignment of each
+/// partition, and decides when [PartitionOpener] and [PartitionRemover] run. One lock orders the
+/// changes of the metadata with those of repairs and retries.
 ///
 /// Lookups are thread-safe. [#apply] must be called by one thread at a time; [#reopen] may be
 /// called by another.
 final class DirectoryPartitionRegistry implements PartitionRegistry {
 
     private static final Logger LOG = LoggerFactory.getLogger(DirectoryPartitionRegistry.class);
-
-    /// How long to wait for a partition to close, including its last flush.
-    private static final long CLOSE_TIMEOUT_MS = 10_000;
 
     /// How long a step of a salvage waits for metadata that another node has already applied.
     private static final long METADATA_TIMEOUT_MS = 10_000;
@@ -67,47 +54,23 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     private final LogDirectory directory;
     private final PartitionContext context;
     private final Executor recovery;
-    private final ActivePartitions activity;
-
-    /// The high watermarks read from the checkpoint at startup, except those of partitions whose
-    /// files are gone.
-    private final ConcurrentHashMap<TopicIdPartition, Long> highWatermarks;
-
-    private final ConcurrentHashMap<TopicIdPartition, Partition> open = new ConcurrentHashMap<>();
+    private final PartitionTable partitions;
+    private final HighWatermarkCheckpointer highWatermarks;
+    private final StrayPartitionTracker strays;
+    private final QuarantineManager quarantine;
+    private final UnverifiedLogs unverifiedLogs;
+    private final PartitionRemover remover;
+    private final PartitionOpener opener;
+    private final LogRepairManager repairs;
 
     /// The last applied assignment of each partition, used to detect changes.
     @GuardedBy("applyLock")
     private final HashMap<TopicIdPartition, ReplicaAssignmentChange.Assigned> assigned =
             new HashMap<>();
 
-    /// Removals that may still be running. Modified only under `applyLock`.
-    private final ConcurrentHashMap<TopicIdPartition, CompletableFuture<Void>> removals =
-            new ConcurrentHashMap<>();
-
-    /// The partitions that failed to open because of a temporary shortage of resources.
-    private final Set<TopicIdPartition> pendingRetries = ConcurrentHashMap.newKeySet();
-
-    /// The partitions whose logs are corrupt. Each is quarantined and reopened empty as soon as the
-    /// metadata shows that other replicas have all committed records.
-    private final Set<TopicIdPartition> corrupt = ConcurrentHashMap.newKeySet();
-
-    /// The partitions that still need post-failure recovery, because the directory was unverified
-    /// at startup and their logs have not been opened since.
-    private final Set<TopicIdPartition> unverifiedLogs = ConcurrentHashMap.newKeySet();
-
-    /// Offline partitions to open once the metadata has recorded their torn tail.
-    private final Set<TopicIdPartition> tornTails = ConcurrentHashMap.newKeySet();
-
-    /// Offline partitions to open once this node is not their leader.
-    @GuardedBy("applyLock")
-    private final Set<TopicIdPartition> awaitingResignation = new HashSet<>();
-
     /// The updates of the current image that are queued after those of the partitions in use.
     @GuardedBy("applyLock")
     private final List<Runnable> idleUpdates = new ArrayList<>();
-
-    private final QuarantineManager quarantine;
-    private final LogRepairManager repairs;
 
     /// Held while metadata is applied and while partitions are reopened, so a reopen delays the
     /// next image.
@@ -116,21 +79,6 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     private final List<Runnable> applyListeners = new CopyOnWriteArrayList<>();
 
     private final Condition imageApplied = applyLock.newCondition();
-
-    /// A version number that is incremented after each partition is opened or removed.
-    private final AtomicInteger changes = new AtomicInteger();
-
-    private volatile @Nullable OpenPartitionsCache cachedOpen;
-
-    /// The value of `changes` at the last check for deleted partition files. Accessed only by the
-    /// checkpoint task.
-    private int lastCheckedVersion;
-
-    /// @param version the value of `changes` when the list was built
-    private record OpenPartitionsCache(
-            int version, List<LocalPartition> partitions, List<TopicIdPartition> offline) {}
-
-    private final StrayPartitionTracker strays;
 
     /// The metadata offset of this incarnation's registration. Older images are rejected.
     private volatile long registeredOffset = Long.MAX_VALUE;
@@ -142,43 +90,40 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     @GuardedBy("applyLock")
     private Set<TopicIdPartition> filesAtStart = Set.of();
 
-    /// Whether the directory was unverified at startup and has not been marked verified since.
-    @GuardedBy("applyLock")
-    private boolean awaitsVerification;
-
-    /// @param highWatermarks the checkpointed high watermarks
-    /// @param onActivated called when a partition is opened or is no longer idle; must not block
     DirectoryPartitionRegistry(
             LogDirectory directory,
             PartitionContext context,
             StorageExecutors threads,
-            Map<TopicIdPartition, Long> highWatermarks,
-            StrayPartitionTracker strays,
-            Runnable onActivated) {
+            PartitionTable partitions,
+            HighWatermarkCheckpointer highWatermarks,
+            StrayPartitionTracker strays) {
         this.directory = directory;
         this.context = context;
         this.recovery = threads.recovery();
-        this.highWatermarks = new ConcurrentHashMap<>(highWatermarks);
+        this.partitions = partitions;
+        this.highWatermarks = highWatermarks;
         this.strays = strays;
-        this.activity = new ActivePartitions(this::isRegistered, onActivated);
-        this.quarantine = new QuarantineManager(directory, context);
-        this.repairs = new LogRepairManager(directory, this, quarantine, context, threads.repair());
-        directory.setCorruptionListener(this::onCorruption);
-    }
-
-    private void onCorruption(TopicIdPartition id) {
-        if (open.get(id) instanceof LocalPartition partition) {
-            activity.activate(partition);
-        }
-    }
-
-    ActivePartitions activity() {
-        return activity;
-    }
-
-    /// Returns whether lookups find this instance of its partition.
-    boolean isRegistered(LocalPartition partition) {
-        return partition.equals(open.get(partition.id()));
+        quarantine = new QuarantineManager(directory, context);
+        unverifiedLogs = new UnverifiedLogs(directory, context.onLogFailure());
+        remover = new PartitionRemover(directory, partitions, context, recovery);
+        opener =
+                new PartitionOpener(
+                        directory,
+                        context,
+                        partitions,
+                        remover,
+                        quarantine,
+                        unverifiedLogs,
+                        highWatermarks);
+        repairs =
+                new LogRepairManager(
+                        directory,
+                        this,
+                        new FileCheckScheduler(directory, partitions),
+                        quarantine,
+                        context,
+                        threads.repair());
+        directory.setCorruptionListener(partitions::activate);
     }
 
     LogRepairManager repairs() {
@@ -196,7 +141,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
 
     @Override
     public Optional<Partition> find(TopicIdPartition id) {
-        return Optional.ofNullable(open.get(id));
+        return Optional.ofNullable(partitions.get(id));
     }
 
     @Override
@@ -216,19 +161,12 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
 
     @Override
     public Collection<Partition> all() {
-        return Collections.unmodifiableCollection(open.values());
+        return partitions.all();
     }
 
     @Override
     public Collection<Partition> active() {
-        var partitions = new ArrayList<Partition>(activity.list());
-        openCache()
-                .offline()
-                .forEach(
-                        id ->
-                                find(id).filter(OfflinePartition.class::isInstance)
-                                        .ifPresent(partitions::add));
-        return partitions;
+        return partitions.active();
     }
 
     @Override
@@ -261,13 +199,12 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         // Post-failure recovery runs only for the first image, which lists all partitions. A later
         // failure is recovered after the next restart.
         boolean isFirstImage = !hasAppliedImage;
-        var unverified = isFirstImage && directory.isUnverified();
+        var unverified = isFirstImage && unverifiedLogs.begin();
         if (isFirstImage) {
             filesAtStart = strays.onDiskAtStart();
-            awaitsVerification = unverified;
         }
         hasAppliedImage = true;
-        removals.values().removeIf(CompletableFuture::isDone);
+        remover.removeFinished();
         for (var change : changes) {
             if (change instanceof ReplicaAssignmentChange.Removed(var id, var successor)
                     && successor.isEmpty()) {
@@ -278,7 +215,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         for (var change : changes) {
             var opening = apply(change, unverified);
             if (opening.isPresent()) {
-                var activation = afterRemoval(change.id(), opening.get());
+                var activation = remover.afterRemoval(change.id(), opening.get());
                 // The node is fenced until all its logs are open. Replicas that started earlier
                 // would slow that down with timers and attempts to reach outdated leaders.
                 opened.add(isFirstImage ? activation : activation.thenApply(Activation::runNow));
@@ -289,8 +226,8 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         awaitOpened(opened);
         // Clear the marker before acknowledging any write, because a second post-failure recovery
         // could drop it.
-        maybeMarkVerified();
-        if (unverified && !unverifiedLogs.isEmpty()) {
+        unverifiedLogs.maybeMarkVerified();
+        if (unverified && unverifiedLogs.size() > 0) {
             LOG.warn(
                     "{} logs could not be recovered after an I/O error or the loss of the"
                             + " journal; until they are, every start recovers all logs again",
@@ -298,7 +235,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         }
         if (isFirstImage) {
             opened.forEach(activation -> activation.join().runNow());
-            BackgroundLogOpener.start(lazy(), context.threads().delayed());
+            BackgroundLogOpener.start(partitions.lazyPartitions(), context.threads().delayed());
             hasCompletedFirstImage = true;
         }
     }
@@ -319,54 +256,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
 
     /// Returns whether this process has tried to open the log of every assigned partition.
     boolean hasOpenedAllLogs() {
-        return hasCompletedFirstImage && open.values().stream().noneMatch(Partition::isUnopened);
-    }
-
-    /// Opens a partition once the files of its previous replica are deleted, or that has timed out.
-    /// No thread waits meanwhile, because the deletion needs the same pool.
-    private CompletableFuture<Activation> afterRemoval(
-            TopicIdPartition id, Supplier<Activation> opening) {
-        var removal = removals.get(id);
-        return removal == null
-                ? CompletableFuture.supplyAsync(opening, recovery)
-                : removal.copy()
-                        .orTimeout(CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS)
-                        .handleAsync((_, _) -> opening.get(), recovery);
-    }
-
-    private boolean isBeingRemoved(TopicIdPartition id) {
-        var removal = removals.get(id);
-        return removal != null && !removal.isDone();
-    }
-
-    /// Marks the directory verified once each log has been opened, removed or given its own marker.
-    @GuardedBy("applyLock")
-    private void maybeMarkVerified() {
-        if (!awaitsVerification || !unverifiedLogs.isEmpty()) {
-            return;
-        }
-        try {
-            directory.markVerified();
-            awaitsVerification = false;
-        } catch (LogException e) {
-            // The next image tries again, unless the directory has failed and needs the marker.
-            awaitsVerification = directory.failure().isEmpty();
-            context.onLogFailure().accept(e);
-        }
-    }
-
-    /// The step that starts an opened partition and makes it visible to lookups.
-    @FunctionalInterface
-    private interface Activation {
-
-        Activation NONE = () -> {};
-
-        void run();
-
-        default Activation runNow() {
-            run();
-            return NONE;
-        }
+        return hasCompletedFirstImage && partitions.all().stream().noneMatch(Partition::isUnopened);
     }
 
     /// Applies a change. An update of an open partition is queued without waiting for another log's
@@ -380,9 +270,12 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         return switch (change) {
             case ReplicaAssignmentChange.Assigned next -> assign(next, unverified);
             case ReplicaAssignmentChange.Removed(TopicIdPartition id, var successor) -> {
-                var disposal = disposal(id, successor);
+                var disposal = remover.disposal(id, successor);
                 successor.ifPresent(state -> redirectRequests(id, state));
-                unassign(id, disposal);
+                assigned.remove(id);
+                highWatermarks.onRemoved(id);
+                opener.onRemoved(id);
+                remover.remove(id, disposal);
                 yield Optional.empty();
             }
         };
@@ -395,55 +288,30 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         var last = assigned.put(id, next);
         if (last != null) {
             changePartition(last, next);
-            return maybeReopen(next);
+            return opener.maybeReopen(next);
         }
-        if (next.assignment().isNewReplica(context.identity().nodeId()) && !isBeingRemoved(id)) {
+        if (next.assignment().isNewReplica(context.identity().nodeId())
+                && !remover.isBeingRemoved(id)) {
             strays.discardLeftovers(id, next.assignment().uncleanEpoch());
         }
         strays.onAssigned(id);
-        if (!isBeingRemoved(id) && !unverified && mayOpenLazily(next)) {
-            open.put(id, lazy(next));
+        if (!remover.isBeingRemoved(id) && !unverified && mayOpenLazily(next)) {
+            partitions.addLazy(lazy(next));
             return Optional.empty();
         }
         if (unverified) {
             unverifiedLogs.add(id);
         }
-        return Optional.of(() -> openPartition(next));
+        return Optional.of(() -> opener.open(next));
     }
 
     /// Makes the pending requests of a removed replica fail with the new leader as a hint.
     @GuardedBy("applyLock")
     private void redirectRequests(TopicIdPartition id, PartitionAssignment successor) {
         var last = assigned.get(id);
-        if (last != null && open.get(id) instanceof LocalPartition partition) {
+        if (last != null && partitions.get(id) instanceof LocalPartition partition) {
             partition.applyImage(successor, last.config(), last.logConfig());
         }
-    }
-
-    /// Returns the step that disposes of a removed replica's files, given the wall-clock time. Call
-    /// it before the replica learns of its removal, when it forgets that its leader lacks records.
-    private LongConsumer disposal(TopicIdPartition id, Optional<PartitionAssignment> successor) {
-        if (successor.isPresent()
-                && open.get(id) instanceof LocalPartition partition
-                && partition.status().isAheadOfLeader()) {
-            return nowMs -> RecordDisposer.quarantineReplica(directory, id, nowMs);
-        }
-        var uncleanEpoch = successor.stream().mapToInt(PartitionAssignment::uncleanEpoch).findAny();
-        return nowMs -> RecordDisposer.removeReplica(directory, id, uncleanEpoch, nowMs);
-    }
-
-    @GuardedBy("applyLock")
-    private void unassign(TopicIdPartition id, LongConsumer disposal) {
-        assigned.remove(id);
-        highWatermarks.remove(id);
-        pendingRetries.remove(id);
-        corrupt.remove(id);
-        unverifiedLogs.remove(id);
-        tornTails.remove(id);
-        awaitingResignation.remove(id);
-        quarantine.allowOpen(id);
-
-        removals.merge(id, remove(id, disposal), CompletableFuture::allOf);
     }
 
     @GuardedBy("applyLock")
@@ -461,151 +329,23 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
                 next,
                 context.identity().nodeId(),
                 filesAtStart.contains(next.id()),
-                lazyPartition -> recovery.execute(() -> open(lazyPartition)));
-    }
-
-    private void open(LazyPartition lazyPartition) {
-        var next = lazyPartition.assigned();
-        var opened = openOrOffline(next);
-        start(next, opened, () -> {});
-        lazyPartition.onOpened(opened, () -> replace(lazyPartition, opened));
-    }
-
-    private void publish(TopicIdPartition id, Partition opened) {
-        open.put(id, opened);
-        changes.incrementAndGet();
-    }
-
-    /// Replaces the lazy partition with the opened one, unless it was removed in the meantime.
-    private void replace(LazyPartition lazyPartition, Partition opened) {
-        open.replace(lazyPartition.id(), lazyPartition, opened);
-        changes.incrementAndGet();
-    }
-
-    private List<LazyPartition> lazy() {
-        return open.values().stream()
-                .filter(LazyPartition.class::isInstance)
-                .map(LazyPartition.class::cast)
-                .toList();
-    }
-
-    /// Prevents requests from opening any more partitions. Must be called before the open
-    /// partitions are closed.
-    ///
-    /// @return futures that complete when no partition is being opened
-    List<CompletableFuture<Void>> closeLazyPartitions() {
-        return lazy().stream()
-                .map(lazyPartition -> lazyPartition.close().<Void>thenApply(_ -> null))
-                .toList();
-    }
-
-    /// Returns whether any partition is offline because its log is not open.
-    boolean hasOffline() {
-        return open.values().stream().anyMatch(OfflinePartition.class::isInstance);
-    }
-
-    private Activation openPartition(ReplicaAssignmentChange.Assigned next) {
-        var opened = openOrOffline(next);
-        return () -> start(next, opened, () -> publish(next.id(), opened));
-    }
-
-    private Partition openOrOffline(ReplicaAssignmentChange.Assigned next) {
-        if (isBeingRemoved(next.id())) {
-            pendingRetries.add(next.id());
-            return new OfflinePartition(
-                    next.id(),
-                    next.assignment(),
-                    "the previous replica of the partition on this node is still being closed");
-        }
-        Partition partition;
-        try {
-            partition =
-                    quarantine.open(
-                            next, unverifiedLogs.contains(next.id()), lastHighWatermark(next.id()));
-            pendingRetries.remove(next.id());
-            corrupt.remove(next.id());
-            unverifiedLogs.remove(next.id());
-        } catch (TornTailException e) {
-            LOG.atInfo()
-                    .addKeyValue("partition", next.id())
-                    .log(
-                            "{}; the replica leads only after its log has been compared with"
-                                    + " another",
-                            e.getMessage());
-            pendingRetries.remove(next.id());
-            tornTails.add(next.id());
-            partition =
-                    new OfflinePartition(
-                            next.id(), next.assignment(), e.getMessage() + "", Fault.TORN_TAIL);
-        } catch (RuntimeException e) {
-            // A failure of one partition must not prevent the others from opening.
-            LOG.atError()
-                    .addKeyValue("partition", next.id())
-                    .setCause(e)
-                    .log("Failed to open the partition's log; the replica is offline");
-            if (e instanceof LogException.ResourcesExhaustedException
-                    || e instanceof LogException.DiskFullException) {
-                pendingRetries.add(next.id());
-            } else {
-                pendingRetries.remove(next.id());
-            }
-            boolean isLost = QuarantinePolicy.isCorruption(e);
-            if (isLost) {
-                corrupt.add(next.id());
-                deferVerification(next.id());
-            }
-            if (e instanceof LogException failure) {
-                context.onLogFailure().accept(failure);
-            }
-            partition =
-                    new OfflinePartition(
-                            next.id(),
-                            next.assignment(),
-                            e.getMessage() + "",
-                            isLost ? Fault.LOST : Fault.OFFLINE);
-        }
-        return partition;
-    }
-
-    /// Gives a lost log its own marker, because it may wait for an operator. With the directory's
-    /// marker, every start would report a possible loss for all the other logs again.
-    private void deferVerification(TopicIdPartition id) {
-        try {
-            if (unverifiedLogs.contains(id)) {
-                directory.markUnverified(id);
-                unverifiedLogs.remove(id);
-            }
-        } catch (LogException e) {
-            context.onLogFailure().accept(e);
-        }
-    }
-
-    private void start(ReplicaAssignmentChange.Assigned next, Partition opened, Runnable publish) {
-        if (opened instanceof LocalPartition local) {
-            activity.add(local);
-            local.start(next.assignment(), next.config(), next.logConfig(), publish);
-            // The partition was not notified of a directory failure that happened before it was
-            // published.
-            directory.failure().ifPresent(e -> local.onDirectoryFailed(e.getMessage() + ""));
-        } else {
-            publish.run();
-        }
+                lazyPartition -> recovery.execute(() -> opener.openLazy(lazyPartition)));
     }
 
     /// Retries the partitions that failed to open because of a temporary shortage of resources.
     /// Blocks on the disk.
     void reopen() {
-        if (pendingRetries.isEmpty() || !applyLock.tryLock()) {
+        if (opener.pendingRetries().isEmpty() || !applyLock.tryLock()) {
             return;
         }
         try {
-            for (var id : List.copyOf(pendingRetries)) {
+            for (var id : opener.pendingRetries()) {
                 var next = assigned.get(id);
                 if (next != null) {
-                    openPartition(next).runNow();
+                    opener.open(next).runNow();
                 }
             }
-            maybeMarkVerified();
+            unverifiedLogs.maybeMarkVerified();
         } finally {
             applyLock.unlock();
         }
@@ -614,16 +354,20 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     /// Closes a partition and then, unless it was removed meanwhile, its log. It stays offline
     /// until [#reopenAsFollower]. Blocks on the disk.
     <T> Optional<T> takeOffline(LocalPartition partition, String reason, Supplier<T> closeLog) {
-        partition.close().copy().orTimeout(CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS).join();
+        partition
+                .close()
+                .copy()
+                .orTimeout(PartitionRemover.CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                .join();
         var id = partition.id();
         applyLock.lock();
         try {
             var next = assigned.get(id);
-            if (next == null || !partition.equals(open.get(id))) {
+            if (next == null || !partitions.isRegistered(partition)) {
                 return Optional.empty();
             }
-            highWatermarks.put(id, partition.highWatermark());
-            publish(id, new OfflinePartition(id, next.assignment(), reason));
+            highWatermarks.onClosed(partition);
+            partitions.publish(new OfflinePartition(id, next.assignment(), reason));
             return Optional.of(closeLog.get());
         } finally {
             applyLock.unlock();
@@ -633,12 +377,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     /// Treats a partition that [#takeOffline] is closing like one whose log has failed to open.
     /// Call it from `closeLog`.
     void markLost(TopicIdPartition id) {
-        if (open.get(id) instanceof OfflinePartition offline) {
-            corrupt.add(id);
-            publish(
-                    id,
-                    new OfflinePartition(id, offline.assignment(), offline.reason(), Fault.LOST));
-        }
+        opener.markLost(id);
     }
 
     /// Blocks until the partition's applied leader epoch is at least `leaderEpoch`, and returns its
@@ -673,8 +412,8 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     void reopenAsFollower(TopicIdPartition id) {
         applyLock.lock();
         try {
-            if (assigned.containsKey(id) && open.get(id) instanceof OfflinePartition) {
-                awaitingResignation.add(id);
+            if (assigned.containsKey(id) && partitions.get(id) instanceof OfflinePartition) {
+                opener.awaitResignation(id);
                 reopenIfAllowed(id);
             }
         } finally {
@@ -687,33 +426,13 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         applyLock.lock();
         try {
             var next = assigned.get(id);
-            if (next != null && open.get(id) instanceof OfflinePartition) {
-                maybeReopen(next).ifPresent(opening -> opening.get().runNow());
-                maybeMarkVerified();
+            if (next != null && partitions.get(id) instanceof OfflinePartition) {
+                opener.maybeReopen(next).ifPresent(opening -> opening.get().runNow());
+                unverifiedLogs.maybeMarkVerified();
             }
         } finally {
             applyLock.unlock();
         }
-    }
-
-    /// Returns the work that opens an offline partition, if the metadata has ended its wait.
-    @GuardedBy("applyLock")
-    private Optional<Supplier<Activation>> maybeReopen(ReplicaAssignmentChange.Assigned next) {
-        var id = next.id();
-        int nodeId = context.identity().nodeId();
-        boolean hasResigned =
-                awaitingResignation.contains(id) && next.assignment().leaderId() != nodeId;
-        boolean isTornTailRecorded = tornTails.contains(id) && !next.mustReportTornTail();
-        boolean mayOpenAgain = corrupt.contains(id) && quarantine.mayOpenAgain(next);
-        if (!hasResigned && !isTornTailRecorded && !mayOpenAgain) {
-            return Optional.empty();
-        }
-        if (hasResigned) {
-            awaitingResignation.remove(id);
-        }
-        // If the tail still has to be reported, the open fails and adds the partition again.
-        tornTails.remove(id);
-        return Optional.of(() -> openPartition(next));
     }
 
     /// Runs an action while no metadata is being applied, and returns the partition's current
@@ -743,7 +462,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         if (next.equals(last)) {
             return;
         }
-        switch (open.get(next.id())) {
+        switch (partitions.get(next.id())) {
             case LocalPartition partition -> {
                 Runnable update =
                         () ->
@@ -757,61 +476,11 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
                 quarantine.onAssignment(partition, next.assignment());
             }
             case LazyPartition lazyPartition -> lazyPartition.update(next);
-            case OfflinePartition offline -> open.put(next.id(), offline.with(next.assignment()));
+            case OfflinePartition offline -> partitions.update(offline, next.assignment());
             case null, default ->
                     throw new IllegalStateException(
                             "partition " + next.id() + " is assigned but not open");
         }
-    }
-
-    /// Closes a partition and disposes of its files asynchronously.
-    private CompletableFuture<Void> remove(TopicIdPartition id, LongConsumer disposal) {
-        var last = open.remove(id);
-        changes.incrementAndGet();
-        var closed =
-                last instanceof LazyPartition lazyPartition
-                        ? lazyPartition.close().thenCompose(DirectoryPartitionRegistry::close)
-                        : close(last);
-        // The deletion has no timeout, because a running flush still uses the files. If an earlier
-        // removal is pending, the log was never reopened, and that removal deletes it.
-        return isBeingRemoved(id)
-                ? closed
-                : closed.thenRunAsync(() -> delete(id, disposal), recovery);
-    }
-
-    private static CompletableFuture<Void> close(@Nullable Partition partition) {
-        return partition instanceof LocalPartition local
-                ? local.close().copy()
-                : CompletableFuture.completedFuture(null);
-    }
-
-    private void delete(TopicIdPartition id, LongConsumer disposal) {
-        try {
-            disposal.accept(context.clocks().wallMs());
-        } catch (LogException e) {
-            LOG.atError()
-                    .addKeyValue("partition", id)
-                    .setCause(e)
-                    .log(
-                            "Failed to delete the files of a removed partition; they will be"
-                                    + " deleted later as a stray partition");
-            context.onLogFailure().accept(e);
-        }
-    }
-
-    /// Takes all open partitions offline after the directory failed.
-    void onDirectoryFailed(String reason) {
-        openPartitions().forEach(partition -> partition.onDirectoryFailed(reason));
-    }
-
-    /// Returns whether the directory has no partitions.
-    boolean isEmpty() {
-        return open.isEmpty();
-    }
-
-    /// Returns a number that changes whenever a partition has been opened or removed.
-    int version() {
-        return changes.get();
     }
 
     /// Deletes expired stray partitions. Blocks on the disk.
@@ -819,52 +488,8 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         strays.deleteExpired();
     }
 
+    /// See [HighWatermarkCheckpointer#lastKnown].
     long lastHighWatermark(TopicIdPartition id) {
-        return highWatermarks.getOrDefault(id, 0L);
-    }
-
-    /// Returns the high watermarks of the open partitions, and the last known ones of the others.
-    Map<TopicIdPartition, Long> highWatermarks() {
-        var result = new HashMap<TopicIdPartition, Long>();
-        openPartitions()
-                .forEach(partition -> result.put(partition.id(), partition.highWatermark()));
-        var others = new HashMap<>(highWatermarks);
-        others.keySet().removeAll(result.keySet());
-        var change = changes.get();
-        if (change != lastCheckedVersion && !open.keySet().containsAll(others.keySet())) {
-            lastCheckedVersion = change;
-            var onDisk = Set.copyOf(directory.partitions());
-            others.keySet().removeIf(id -> !open.containsKey(id) && !onDisk.contains(id));
-            highWatermarks
-                    .keySet()
-                    .removeIf(id -> !others.containsKey(id) && !result.containsKey(id));
-        }
-        result.putAll(others);
-        return result;
-    }
-
-    List<LocalPartition> openPartitions() {
-        return openCache().partitions();
-    }
-
-    private OpenPartitionsCache openCache() {
-        // Cached, because timers call this many times a second.
-        var cached = cachedOpen;
-        var count = changes.get();
-        if (cached == null || cached.version() != count) {
-            cached =
-                    new OpenPartitionsCache(
-                            count,
-                            open.values().stream()
-                                    .filter(LocalPartition.class::isInstance)
-                                    .map(LocalPartition.class::cast)
-                                    .toList(),
-                            open.values().stream()
-                                    .filter(OfflinePartition.class::isInstance)
-                                    .map(Partition::id)
-                                    .toList());
-            cachedOpen = cached;
-        }
-        return cached;
+        return highWatermarks.lastKnown(id);
     }
 }

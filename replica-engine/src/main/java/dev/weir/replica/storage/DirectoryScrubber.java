@@ -57,7 +57,7 @@ public final class DirectoryScrubber implements AutoCloseable {
 
     private static final long CLOSE_TIMEOUT_SECONDS = 10;
 
-    private final DirectoryPartitionRegistry partitions;
+    private final PartitionTable partitions;
     private final Consumer<LogException> onLogFailure;
     private final Clock clock;
     private final Rate rate;
@@ -93,7 +93,7 @@ public final class DirectoryScrubber implements AutoCloseable {
 
     /// @param onLogFailure called when a scan fails
     DirectoryScrubber(
-            DirectoryPartitionRegistry partitions,
+            PartitionTable partitions,
             Consumer<LogException> onLogFailure,
             Clock clock,
             Rate rate,

@@ -38,7 +38,7 @@ final class FileCheckScheduler implements AutoCloseable {
     private static final int POLLED_SEGMENTS_PER_ROUND = 10_000;
 
     private final LogDirectory directory;
-    private final DirectoryPartitionRegistry partitions;
+    private final PartitionTable partitions;
 
     /// Least recently checked first.
     @GuardedBy("this")
@@ -54,7 +54,7 @@ final class FileCheckScheduler implements AutoCloseable {
     @GuardedBy("this")
     private boolean mayStartWatcher = true;
 
-    FileCheckScheduler(LogDirectory directory, DirectoryPartitionRegistry partitions) {
+    FileCheckScheduler(LogDirectory directory, PartitionTable partitions) {
         this.directory = directory;
         this.partitions = partitions;
     }

@@ -63,6 +63,7 @@ final class LogRepairManager implements AutoCloseable {
     LogRepairManager(
             LogDirectory directory,
             DirectoryPartitionRegistry partitions,
+            FileCheckScheduler fileChecks,
             QuarantineManager quarantine,
             PartitionContext context,
             ExecutorService executor) {
@@ -71,7 +72,7 @@ final class LogRepairManager implements AutoCloseable {
         this.directory = directory;
         this.partitions = partitions;
         this.context = context;
-        this.fileChecks = new FileCheckScheduler(directory, partitions);
+        this.fileChecks = fileChecks;
     }
 
     /// Takes the partitions whose files are lost offline, and starts to restore them. Also starts

@@ -15,14 +15,13 @@ import java.util.List;
 ///
 /// One thread calls [#tick]. The checkpoint thread calls the other methods, except where noted.
 final class PartitionMaintenance {
-    private final DirectoryPartitionRegistry partitions;
+    private final PartitionTable partitions;
     private final ActivePartitions active;
     private final Disk disk;
     private final PartitionContext context;
     private final TickPacer tickPacer = new TickPacer();
 
-    PartitionMaintenance(
-            DirectoryPartitionRegistry partitions, Disk disk, PartitionContext context) {
+    PartitionMaintenance(PartitionTable partitions, Disk disk, PartitionContext context) {
         this.partitions = partitions;
         this.active = partitions.activity();
         this.disk = disk;
