@@ -17,7 +17,7 @@ public final class LogStartCheckpoint implements Runnable {
     private final LogMetadataFileWriter files;
     private final long generation;
     private final LogMetadataFileWriter.ProducerSnapshot start;
-    private final long remoteVersion;
+
     private volatile boolean isWritten;
     private volatile @Nullable LogException failure;
 
@@ -25,18 +25,16 @@ public final class LogStartCheckpoint implements Runnable {
     LogStartCheckpoint(
             LogMetadataFileWriter files,
             long generation,
-            LogMetadataFileWriter.ProducerSnapshot start,
-            long remoteVersion) {
+            LogMetadataFileWriter.ProducerSnapshot start) {
         this.files = files;
         this.generation = generation;
         this.start = start;
-        this.remoteVersion = remoteVersion;
     }
 
     @Override
     public void run() {
         try {
-            isWritten = files.writeLogStart(generation, start, remoteVersion);
+            isWritten = files.writeLogStart(generation, start);
         } catch (LogException e) {
             failure = e;
         }
@@ -49,10 +47,6 @@ public final class LogStartCheckpoint implements Runnable {
 
     long offset() {
         return start.offset();
-    }
-
-    long remoteVersion() {
-        return remoteVersion;
     }
 
     boolean isWritten() {

@@ -28,28 +28,16 @@ final class LogStartState {
     private volatile long offset;
     private volatile long checkpointedOffset;
 
-    /// Written before the offset, so that a reader of the offset does not get an older version.
-    private volatile long remoteVersion;
-
-    private volatile long checkpointedRemoteVersion;
-
     /// The producer state at the start offset, which is replaced but never modified. It is that of
     /// an empty log unless a reset supplied it or the start offset has advanced.
     private final AtomicReference<ProducerStates> startProducers;
 
     /// @param offset the start offset that recovery found
-    /// @param remoteVersion the [#remoteVersion] of that offset
     /// @param producers the producer state at that offset
-    LogStartState(
-            LogWritabilityState lifecycle,
-            long offset,
-            long remoteVersion,
-            ProducerStates producers) {
+    LogStartState(LogWritabilityState lifecycle, long offset, ProducerStates producers) {
         this.lifecycle = lifecycle;
         this.offset = offset;
         this.checkpointedOffset = offset;
-        this.remoteVersion = remoteVersion;
-        this.checkpointedRemoteVersion = remoteVersion;
         this.startProducers = new AtomicReference<>(producers.copy());
     }
 
@@ -58,19 +46,9 @@ final class LogStartState {
         return offset;
     }
 
-    /// See [PartitionLog#remoteVersion]. Thread-safe.
-    long remoteVersion() {
-        return remoteVersion;
-    }
-
-    /// Changes the remote version of the current start offset in memory.
-    void setRemoteVersion(long newRemoteVersion) {
-        remoteVersion = newRemoteVersion;
-    }
-
-    /// Returns whether the start offset or its remote version is not durable yet. Thread-safe.
+    /// Returns whether the start offset is not durable yet. Thread-safe.
     boolean needsCheckpoint() {
-        return offset > checkpointedOffset || remoteVersion != checkpointedRemoteVersion;
+        return offset > checkpointedOffset;
     }
 
     /// Returns the start offset that is durable on disk, which is at most [#offset]. Files below it
@@ -102,8 +80,7 @@ final class LogStartState {
     ///
     /// @param endOffset the log end offset, which `newOffset` must not exceed
     /// @param producers the producer state at the log end
-    void advanceTo(
-            long newOffset, long newRemoteVersion, long endOffset, ProducerStates producers) {
+    void advanceTo(long newOffset, long endOffset, ProducerStates producers) {
         if (newOffset > endOffset) {
             throw new IllegalArgumentException(
                     "the new log start offset "
@@ -112,7 +89,6 @@ final class LogStartState {
                             + endOffset);
         }
         if (newOffset > offset) {
-            remoteVersion = newRemoteVersion;
             offset = newOffset;
             startProducers.set(producers.snapshotAt(newOffset));
         }
@@ -130,8 +106,7 @@ final class LogStartState {
                                 stateFiles,
                                 generation,
                                 new LogMetadataFileWriter.ProducerSnapshot(
-                                        offset, producerSnapshot()),
-                                remoteVersion))
+                                        offset, producerSnapshot())))
                 : Optional.empty();
     }
 
@@ -146,9 +121,6 @@ final class LogStartState {
         // A reset checkpoints its own start offset and supersedes checkpoints begun before it.
         if (checkpoint.isWritten() && checkpoint.offset() <= offset) {
             checkpointedOffset = Math.max(checkpointedOffset, checkpoint.offset());
-            if (checkpoint.offset() == offset) {
-                checkpointedRemoteVersion = checkpoint.remoteVersion();
-            }
         }
         return checkpointedOffset;
     }
@@ -159,10 +131,8 @@ final class LogStartState {
     }
 
     /// Publishes the start offset that a reset has made durable.
-    void completeReset(long newOffset, long newRemoteVersion) {
-        remoteVersion = newRemoteVersion;
+    void completeReset(long newOffset) {
         offset = newOffset;
         checkpointedOffset = newOffset;
-        checkpointedRemoteVersion = newRemoteVersion;
     }
 }

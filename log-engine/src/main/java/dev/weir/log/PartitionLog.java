@@ -83,10 +83,7 @@ public final class PartitionLog implements AutoCloseable {
         this.lifecycle = new LogWritabilityState(path);
         this.startState =
                 new LogStartState(
-                        lifecycle,
-                        opening.outcome().logStartOffset(),
-                        opening.remoteVersion(),
-                        opening.startProducers());
+                        lifecycle, opening.outcome().logStartOffset(), opening.startProducers());
         this.log = new SegmentedLog(directory, partition, opening, config, lifecycle, startState);
         this.scrub = new LogScrubber(files, log::segments, log::aborted);
         this.cleaner =
@@ -296,14 +293,6 @@ public final class PartitionLog implements AutoCloseable {
         return startState.offset();
     }
 
-    /// Returns the version of the partition's remote log that had the records below the
-    /// [#logStartOffset] when they were removed, or 0 if they had expired or were deleted. After a
-    /// rollback, it can be an older version that has them too. It is checkpointed with that offset.
-    /// Thread-safe.
-    public long remoteVersion() {
-        return startState.remoteVersion();
-    }
-
     /// Returns the offset after the last appended record. Thread-safe.
     public long logEndOffset() {
         return log.endOffset();
@@ -502,27 +491,15 @@ public final class PartitionLog implements AutoCloseable {
     ///
     /// @param offset at most the log end offset; has no effect if it is at or below the log start
     ///   offset
-    /// @param remoteVersion the [#remoteVersion] of the new offset
-    public void advanceLogStart(long offset, long remoteVersion) {
-        startState.advanceTo(offset, remoteVersion, log.endOffset(), log.producers());
-    }
-
-    /// Advances the log start offset past records that are not in remote storage.
     public void advanceLogStart(long offset) {
-        advanceLogStart(offset, 0);
-    }
-
-    /// Changes the [#remoteVersion] of the current log start offset in memory. Use
-    /// [#beginLogStartCheckpoint] to make the change durable.
-    public void setRemoteVersion(long remoteVersion) {
-        startState.setRemoteVersion(remoteVersion);
+        startState.advanceTo(offset, log.endOffset(), log.producers());
     }
 
     /// Returns a task that persists the log start offset, so that it survives a restart and the
     /// segments below it can be deleted. Performs no I/O.
     ///
-    /// @return empty if the offset and its [#remoteVersion] are already checkpointed, or the log
-    ///   has failed, is closed or has an incomplete truncation
+    /// @return empty if the offset is already checkpointed, or the log has failed, is closed or has
+    ///   an incomplete truncation
     public Optional<LogStartCheckpoint> beginLogStartCheckpoint() {
         return log.beginStartOffsetCheckpoint();
     }
@@ -721,19 +698,14 @@ public final class PartitionLog implements AutoCloseable {
     /// @param history the leader's epoch history up to that offset
     /// @param states the leader's producer state at that offset
     /// @param purgeOffset the leader's [#purgeOffset]
-    /// @param remoteVersion the [#remoteVersion] of the new start offset
     public void resetTo(
-            long startOffset,
-            LeaderEpochHistory history,
-            ProducerStates states,
-            long purgeOffset,
-            long remoteVersion) {
-        log.resetTo(startOffset, remoteVersion, history, states, purgeOffset);
+            long startOffset, LeaderEpochHistory history, ProducerStates states, long purgeOffset) {
+        log.resetTo(startOffset, history, states, purgeOffset);
     }
 
-    /// Resets the log for a copy from an untiered leader that has removed no tombstone.
+    /// Resets the log for a copy from a leader that has removed no tombstone.
     public void resetTo(long startOffset, LeaderEpochHistory history, ProducerStates states) {
-        resetTo(startOffset, history, states, 0, 0);
+        resetTo(startOffset, history, states, 0);
     }
 
     /// Returns the offset, exclusive, below which this log, or the one that it was copied from, may

@@ -18,7 +18,6 @@ import java.util.OptionalLong;
 /// @param outcome the recovered segments, offsets and epochs
 /// @param producers the producer state at the log end offset
 /// @param startProducers the producer state at the log start offset
-/// @param remoteVersion see [PartitionLog#remoteVersion]
 /// @param nowMs the wall-clock time at which the log was opened
 /// @param report the summary for [PartitionLog#recoveryReport]
 record RecoveredLog(
@@ -26,7 +25,6 @@ record RecoveredLog(
         LogRecovery.Result outcome,
         ProducerStateReplay.Result producers,
         ProducerStates startProducers,
-        long remoteVersion,
         long nowMs,
         RecoveryReport report) {
 
@@ -71,13 +69,7 @@ record RecoveredLog(
                         outcome.scannedBytes(),
                         outcome.findings());
         return new RecoveredLog(
-                files,
-                outcome,
-                producers,
-                producerStatesAt(files, start),
-                start > 0 ? files.readRemoteVersion() : 0,
-                nowMs,
-                report);
+                files, outcome, producers, producerStatesAt(files, start), nowMs, report);
     }
 
     /// Reads the producer snapshot that a reset or a checkpoint wrote at the log start offset.

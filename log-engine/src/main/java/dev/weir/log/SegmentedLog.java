@@ -750,7 +750,6 @@ final class SegmentedLog {
     /// disk I/O. Like [#truncateTo], it may be repeated after a retriable error.
     void resetTo(
             long startOffset,
-            long remoteVersion,
             LeaderEpochHistory newEpochs,
             ProducerStates newProducers,
             long purgeOffset) {
@@ -764,7 +763,7 @@ final class SegmentedLog {
                             + " offset");
         }
         try {
-            reset(startOffset, remoteVersion, newEpochs, newProducers);
+            reset(startOffset, newEpochs, newProducers);
             // Last, because the old segments need the old value for as long as they exist.
             compactionFile.resetOffsets(purgeOffset);
             lifecycle.finishOperation();
@@ -774,10 +773,7 @@ final class SegmentedLog {
     }
 
     private void reset(
-            long startOffset,
-            long remoteVersion,
-            LeaderEpochHistory newEpochs,
-            ProducerStates newProducers) {
+            long startOffset, LeaderEpochHistory newEpochs, ProducerStates newProducers) {
         lifecycle.beginOperation(PendingOperation.RESET);
         beginGeneration(0);
         while (!segments.all().isEmpty()) {
@@ -795,9 +791,9 @@ final class SegmentedLog {
                 generation,
                 newEpochs,
                 List.of(new LogMetadataFileWriter.ProducerSnapshot(startOffset, encoded)));
-        files.writeLogStart(startOffset, remoteVersion);
+        files.writeLogStart(startOffset);
         files.syncEntries(true);
-        start.completeReset(startOffset, remoteVersion);
+        start.completeReset(startOffset);
         endOffset = startOffset;
         durableEndOffset = startOffset;
     }
@@ -973,7 +969,7 @@ final class SegmentedLog {
             files.writeEpochs(epochs);
             directory.raiseRecoveryPoint(partition, durableEndOffset);
             files.writeProducerSnapshot(start.offset(), start.producerSnapshot());
-            files.writeLogStart(start.offset(), start.remoteVersion());
+            files.writeLogStart(start.offset());
             files.syncEntries(true);
             for (var segment : lost) {
                 try {

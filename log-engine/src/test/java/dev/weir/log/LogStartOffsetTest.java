@@ -8,6 +8,7 @@ import static dev.weir.log.LogFixture.flush;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.log.checkpoint.CheckpointFile;
 import dev.weir.log.disk.ReservedSpaceDisk;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.error.LogException;
@@ -18,6 +19,7 @@ import dev.weir.log.sim.SimulatedDisk;
 
 import org.junit.jupiter.api.Test;
 
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /// Tests advancing the log start offset and deleting the segments below it.
@@ -93,35 +95,13 @@ class LogStartOffsetTest {
     }
 
     @Test
-    void remoteVersionIsAsDurableAsTheLogStart() {
+    void readsLogStartFileThatHasASecondValue() {
         fill();
-        log.advanceLogStart(10, 7);
-        log.advanceLogStart(10, 0);
-        assertThat(remoteVersionAfterCrash()).isZero();
-        checkpointLogStart();
-        assertThat(remoteVersionAfterCrash()).isEqualTo(7);
+        log.close();
+        new CheckpointFile(disk, fixture.partitionPath(), "log-start", "STRT", 1)
+                .write(ByteBuffer.allocate(2 * Long.BYTES).putLong(10).putLong(7).array());
 
-        log.resetTo(50, LeaderEpochHistory.empty(), new ProducerStates(10, 50), 0, 3);
-
-        assertThat(log.remoteVersion()).isEqualTo(3);
-        assertThat(remoteVersionAfterCrash()).isEqualTo(3);
-    }
-
-    @Test
-    void changeOfOnlyTheRemoteVersionIsCheckpointedOnce() {
-        fill();
-        log.advanceLogStart(10);
-        checkpointLogStart();
-
-        log.setRemoteVersion(7);
-        checkpointLogStart();
-
-        assertThat(remoteVersionAfterCrash()).isEqualTo(7);
-        assertThat(log.beginLogStartCheckpoint()).isEmpty();
-    }
-
-    private long remoteVersionAfterCrash() {
-        return LogFixture.log(fixture.on(disk.crashed(CrashPolicy.none())).open()).remoteVersion();
+        assertThat(LogFixture.log(directory).logStartOffset()).isEqualTo(10);
     }
 
     @Test

@@ -89,20 +89,20 @@ class PurgeOffsetTest {
 
     @Test
     void copyKeepsTheLeadersPurgeOffsetAfterAPowerLoss() {
-        keyed.log.resetTo(0, LeaderEpochHistory.empty(), new ProducerStates(10, 0), 500, 0);
+        keyed.log.resetTo(0, LeaderEpochHistory.empty(), new ProducerStates(10, 0), 500);
         assertThat(afterPowerLoss().purgeOffset()).isEqualTo(500);
 
         fill();
         keyed.compact(10_000);
         assertThat(afterPowerLoss().purgeOffset()).isEqualTo(500);
 
-        keyed.log.resetTo(0, LeaderEpochHistory.empty(), new ProducerStates(10, 0), 7, 0);
+        keyed.log.resetTo(0, LeaderEpochHistory.empty(), new ProducerStates(10, 0), 7);
         assertThat(afterPowerLoss().purgeOffset()).isEqualTo(7);
     }
 
     @Test
     void tombstoneBelowThePurgeOffsetIsRemovedOnlyByAPassThatRaisesIt() {
-        keyed.log.resetTo(0, LeaderEpochHistory.empty(), new ProducerStates(10, 0), 150, 0);
+        keyed.log.resetTo(0, LeaderEpochHistory.empty(), new ProducerStates(10, 0), 150);
         keyed.put("gone", "secret");
         keyed.put("gone", null);
         fill();
@@ -132,7 +132,7 @@ class PurgeOffsetTest {
         keyed.flush();
         assertThat(afterPowerLoss().copiedHighWatermark()).isEqualTo(20);
 
-        keyed.log.resetTo(0, LeaderEpochHistory.empty(), new ProducerStates(10, 0), 0, 0);
+        keyed.log.resetTo(0, LeaderEpochHistory.empty(), new ProducerStates(10, 0), 0);
         assertThat(afterPowerLoss().copiedHighWatermark()).isZero();
     }
 
@@ -169,7 +169,7 @@ class PurgeOffsetTest {
         replicate(14);
         assertThat(afterPowerLoss().purgeOffset()).isEqualTo(14);
 
-        keyed.log.resetTo(0, LeaderEpochHistory.empty(), new ProducerStates(10, 0), 7, 0);
+        keyed.log.resetTo(0, LeaderEpochHistory.empty(), new ProducerStates(10, 0), 7);
         assertThat(keyed.log.purgeOffset()).isEqualTo(7);
     }
 

@@ -119,12 +119,6 @@ public interface Partition {
         return Optional.empty();
     }
 
-    /// Returns whether this replica leads, and has removed uploaded records although the metadata
-    /// has no such upload. Such a replica stays active. Returns false while the log is not open.
-    default boolean hasLostUploads() {
-        return false;
-    }
-
     /// Returns the size of the log in bytes, or 0 while it is not open. Unlike [#usage], this never
     /// opens it.
     default long openLogBytes() {

@@ -12,8 +12,8 @@ import java.util.Optional;
 /// @param leaderId the leader's node id, or
 ///   [dev.weir.replica.core.partition.PartitionAssignment#NO_LEADER]
 /// @param leading whether this node is the leader and accepts produce requests
-/// @param logStartOffset the first offset that has not expired or been deleted, inclusive. It is
-///   not readable while the replica [has lost uploads][Partition#hasLostUploads].
+/// @param logStartOffset the first offset that has not expired or been deleted, inclusive. While [a
+///   quorum recovery holds reads][RemoteReader#isHeldByRecovery], no offset counts as expired.
 /// @param localStartOffset the first offset that can be read without remote storage
 /// @param highWatermark the end of the replicated records, exclusive
 /// @param lastStableOffset the end of the records that `READ_COMMITTED` may return, exclusive

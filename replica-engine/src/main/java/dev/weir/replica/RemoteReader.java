@@ -91,6 +91,12 @@ public interface RemoteReader {
         return true;
     }
 
+    /// Returns whether reads below the local log must wait until an operator acknowledges a quorum
+    /// recovery. The metadata may have lost uploads, or even that the topic is tiered.
+    default boolean isHeldByRecovery(TopicIdPartition partition) {
+        return false;
+    }
+
     /// Returns whether the leader of this epoch may rely on the remote log to keep the records that
     /// local retention removes. The default keeps them on the disk.
     default boolean allowsLocalRetention(TopicIdPartition partition, int leaderEpoch) {

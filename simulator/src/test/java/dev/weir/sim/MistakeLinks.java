@@ -91,7 +91,6 @@ final class MistakeLinks implements ReplicaLinks {
                 batches,
                 push.highWatermark(),
                 push.logStart(),
-                push.remoteVersion(),
                 push.isThrottled());
     }
 

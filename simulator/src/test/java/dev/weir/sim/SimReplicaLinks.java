@@ -105,7 +105,6 @@ final class SimReplicaLinks implements ReplicaLinks {
                 bytes.length == 0 ? PushedBatches.NONE : new Bytes(bytes, simulation.checker()),
                 push.highWatermark(),
                 push.logStart(),
-                push.remoteVersion(),
                 push.isThrottled());
     }
 

@@ -163,7 +163,6 @@ final class SimTransactionLinks implements ReplicaLinks, ReplicaControllerChanne
                 bytes.length == 0 ? PushedBatches.NONE : new Bytes(bytes),
                 push.highWatermark(),
                 push.logStart(),
-                push.remoteVersion(),
                 push.isThrottled());
     }
 

@@ -8,11 +8,15 @@ import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.config.TopicTieringConfig;
 import dev.weir.metadata.controller.core.RemoteLogCommit;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.RecoveryAcknowledgement;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.remote.format.ObjectId;
 import dev.weir.remote.format.ObjectKind;
 import dev.weir.remote.format.PartitionKeys;
+import dev.weir.replica.FetchOutcome;
+import dev.weir.replica.FetchParams;
 import dev.weir.replica.TierStatus;
+import dev.weir.replica.core.fetch.IsolationLevel;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.sim.TieringLedger.Guarantee;
 
@@ -23,6 +27,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -39,6 +44,7 @@ import java.util.TreeMap;
 /// | `TIERS_DIFFER` | The leader and the remote log have different records at an offset. |
 /// | `RECORD_LOST` | A record that has neither expired nor been deleted lacks its [Guarantee]. |
 /// | `RESURRECTED` | A deleted record is readable. |
+/// | `NOT_HELD` | Before a recovery is acknowledged, an object is deleted or a read does not wait. |
 /// | `STUCK` | After the faults, uploads, retention or replication do not finish. |
 /// | `ORPHAN` | After the faults, an object that nothing refers to remains. |
 final class TieringChecker {
@@ -122,6 +128,9 @@ final class TieringChecker {
         if ((!isOutdated && committed.keys().contains(key)) || awaitingPurge.contains(key)) {
             throw new InvariantViolation("OBJECT_MISSING", key + " is deleted while it is needed");
         }
+        if (isRecoveryUnacknowledged()) {
+            throw new InvariantViolation("NOT_HELD", key + " is deleted");
+        }
         if (!wasRolledBack && droppedMs.containsKey(key)) {
             long ageMs = cluster.wallMs() - droppedMs.get(key);
             if (ageMs < deleteDelayMs) {
@@ -129,6 +138,35 @@ final class TieringChecker {
             }
             counters.delayedDeletions += deleteDelayMs > 0 ? 1 : 0;
         }
+    }
+
+    boolean isRecoveryUnacknowledged() {
+        return wasRolledBack && RecoveryAcknowledgement.pendingEpoch(cluster.image()).isPresent();
+    }
+
+    /// Checks that the leader, if there is one, holds a read of the first offset that has left its
+    /// disk.
+    void checkReadsAreHeld() {
+        var status = leaderStatus().orElse(null);
+        if (status == null || status.localStartOffset() <= status.deletedEndOffset()) {
+            return;
+        }
+        var process = cluster.leaderOf(keys.partition()).orElseThrow();
+        process.remoteReader().setImage(process.applied());
+        var params =
+                new FetchParams(
+                        status.deletedEndOffset(),
+                        1,
+                        OptionalInt.empty(),
+                        false,
+                        IsolationLevel.READ_UNCOMMITTED);
+        var outcomes = new ArrayList<FetchOutcome>();
+        process.threads().runNow(() -> leader().orElseThrow().fetch(params, outcomes::add));
+        if (!(outcomes.getFirst() instanceof FetchOutcome.RemoteUnavailable(String reason)
+                && reason.contains("quorum recovery"))) {
+            throw new InvariantViolation("NOT_HELD", params + " ends with " + outcomes);
+        }
+        counters.heldReads++;
     }
 
     /// Records that the delay of a tombstone has passed.

@@ -22,6 +22,7 @@ final class TieringCounters extends SimulationCounters {
     long divergedLeaders;
     long replacedDisks;
     long quorumRecoveries;
+    long heldReads;
     long restoredClusters;
     long adoptions;
     long purges;

@@ -9,6 +9,7 @@ import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.RecoveredImage;
 import dev.weir.metadata.controller.core.RemoteLogCommit;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.RecoveryAcknowledgement;
 import dev.weir.remote.core.LostOffsets;
 
 import java.util.ArrayDeque;
@@ -323,6 +324,17 @@ final class TieringFaults {
                                 ? RecoveredImage.afterRollback(old, cluster.uuid())
                                 : RecoveredImage.of(old, cluster.uuid()));
         startAll();
+    }
+
+    /// Does nothing unless a quorum recovery is unacknowledged.
+    void acknowledgeRecovery() {
+        var epoch = RecoveryAcknowledgement.pendingEpoch(cluster.image());
+        if (epoch.isPresent() && cluster.quorum().leader().isPresent()) {
+            engine.trace("== acknowledging the recovery");
+            var _ =
+                    cluster.run(
+                            new ControllerCommand.AcknowledgeLoss(List.of(), epoch.getAsLong()));
+        }
     }
 
     /// No node can tell this rollback from a restart.

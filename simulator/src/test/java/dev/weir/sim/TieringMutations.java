@@ -203,9 +203,28 @@ final class TieringMutations {
                                     "core/AdoptionRule",
                                     "if (newest.isPresent())",
                                     "if (false)")
+                            .withLikelySeed(21),
+                    inRecoveryHold(
+                                    "objects are deleted before a recovery is acknowledged",
+                                    "isActive(image) ? -1",
+                                    "false ? -1")
+                            .withLikelySeed(21),
+                    inRecoveryHold(
+                                    "reads do not wait until a recovery is acknowledged",
+                                    "!TopicNameValidator.isInternal(topic.name())",
+                                    "false")
                             .withLikelySeed(21));
 
     private TieringMutations() {}
+
+    private static Mutation inRecoveryHold(String name, String original, String replacement) {
+        return new Mutation(
+                name,
+                "NOT_HELD",
+                "broker-services/src/main/java/dev/weir/broker/service/remote/RecoveryHold.java",
+                original,
+                replacement);
+    }
 
     private static Mutation inRemote(
             String name, String invariants, String type, String original, String replacement) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import dev.weir.broker.service.remote.RecoveryHold;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.controller.core.CommandOutcome;
@@ -127,6 +128,7 @@ final class TieringSimulation {
         awaitNone(
                 "ORPHAN",
                 () -> {
+                    faults.acknowledgeRecovery();
                     currentLeader().ifPresent(leader -> leader.skip(DAY_MS));
                     if (checker.isPageMissing()) {
                         currentLeader()
@@ -198,6 +200,8 @@ final class TieringSimulation {
                 workload.write();
             }
             cluster.runFor(TICK_MS);
+            cluster.leaderOf(keys.partition())
+                    .ifPresent(process -> process.remoteReader().setImage(process.applied()));
             maybeAddLeader();
             for (var leader : List.copyOf(leaders)) {
                 leader.check(store, hasFaults);
@@ -206,6 +210,12 @@ final class TieringSimulation {
             purge();
             if (engine.chance(150) && checker.leaderStatus().isPresent()) {
                 var _ = checker.checkServed(false);
+            }
+            if (checker.isRecoveryUnacknowledged()) {
+                checker.checkReadsAreHeld();
+                if (engine.chance(15)) {
+                    faults.acknowledgeRecovery();
+                }
             }
             faults.runDueStep();
         }
@@ -252,7 +262,8 @@ final class TieringSimulation {
                     cluster.run(
                             new ControllerCommand.RemoteLogCommand.StartDeleteDelay(
                                     List.of(tombstone), cluster.wallMs()));
-        } else if (cluster.wallMs() - tombstone.delayStartMs() >= DELETE_DELAY_MS) {
+        } else if (RecoveryHold.deleteDelayMs(cluster.image()) >= 0
+                && cluster.wallMs() - tombstone.delayStartMs() >= DELETE_DELAY_MS) {
             checker.onPurgeDue(tombstone.maxVersion());
             isPurging = true;
             try {

@@ -13,6 +13,7 @@ import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.cli.CliRunResult;
 import dev.weir.client.ConfigResource;
 import dev.weir.client.NewTopic;
+import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.common.timeline.TimelinePosition;
 import dev.weir.remote.format.HeartbeatObject;
@@ -411,7 +412,7 @@ class UploadFaultsTest {
                     .admin()
                     .createTopic(new NewTopic("other", 1, 1, Map.of("retention.ms", "1")));
             tiered.produce("other", List.of("x"));
-            await("retention").until(() -> tiered.offset("other", 0, OffsetSpec.earliest()) == 1);
+            tiered.awaitOnlyRemote("other", 0, 1);
 
             assertThat(tiered.offset(TOPIC, 0, OffsetSpec.earliestLocal())).isZero();
             try (var consumer = tiered.consumer(List.of(new TopicPartition(TOPIC, 0)), Map.of())) {
@@ -436,6 +437,7 @@ class UploadFaultsTest {
                         recoverFromSnapshot(metadata, node.config().dataDir());
                         assertThat(bucket.renameTo(hidden)).isTrue();
                     });
+            acknowledgeRecovery(tiered);
 
             tiered.produce(TOPIC, List.of("c"));
             try (var consumer = tiered.consumer(List.of(new TopicPartition(TOPIC, 0)), Map.of())) {
@@ -470,6 +472,7 @@ class UploadFaultsTest {
                         recoverFromSnapshot(metadata, node.config().dataDir());
                         assertThat(bucket.renameTo(hidden)).isTrue();
                     });
+            acknowledgeRecovery(tiered);
 
             configureTopic(tiered, "local.retention.ms", "1");
             configureTopic(tiered, "retention.ms", "1");
@@ -499,63 +502,60 @@ class UploadFaultsTest {
             upload(tiered, "a");
             upload(tiered, "b");
             node.restart(() -> recoverFromSnapshot(metadata, node.config().dataDir()));
-            assertThat(awaitProblem(tiered, HealthCode.REMOTE_LOG_CONFLICT))
-                    .contains("orders-0", "the metadata has lost");
-            tiered.client
-                    .admin()
-                    .acknowledgeLoss(
-                            AcknowledgeLossRequest.newBuilder().setRecoveryEpoch(1).build());
-            node.restart();
 
             tiered.produce(TOPIC, List.of("c"));
             var partitions = List.of(new TopicPartition(TOPIC, 0));
             try (var atZero = tiered.consumer(partitions, Map.of());
-                    var atEarliest = tiered.consumer(partitions, Map.of())) {
+                    var atEarliest = tiered.consumer(partitions, Map.of());
+                    var atLocalStart = tiered.consumer(partitions, Map.of());
+                    var reader = tiered.client.reader(ReaderConfig.DEFAULT)) {
                 atEarliest.seekToBeginning(partitions);
+                atLocalStart.seek(partitions.getFirst(), 2);
+                reader.assign(TOPIC, StartPosition.EARLIEST);
+                assertThat(TieredCluster.poll(atLocalStart, 1)).containsExactly("c");
                 assertThat(atZero.poll(Duration.ofSeconds(2))).isEmpty();
                 assertThat(atEarliest.poll(Duration.ofSeconds(2))).isEmpty();
+                assertThat(reader.poll(Duration.ofSeconds(2))).isEmpty();
 
                 tiered.configure(location);
                 tiered.client.admin().alterConfigs(topic, TieredCluster.TIERED, List.of());
+                acknowledgeRecovery(tiered);
                 assertThat(TieredCluster.poll(atZero, 3)).containsExactly("a", "b", "c");
                 assertThat(TieredCluster.poll(atEarliest, 3)).containsExactly("a", "b", "c");
+                assertThat(TieredCluster.poll(reader, 3)).containsExactly("a", "b", "c");
             }
         }
     }
 
     @Test
-    void storeWithoutTheLostUploadsGetsNoNewOnesUntilTheyAreGivenUp() throws Exception {
+    void noObjectIsDeletedUntilAQuorumRecoveryIsAcknowledged() throws Exception {
         try (var tiered = TieredCluster.onDirectory(directory, 1)) {
             var node = tiered.cluster.member(1);
             var metadata = node.config().metadataDir();
             var store = new StoreLocation.Directory(directory.resolve("bucket")).open();
+            tiered.createTopic("deleted", 1);
             tiered.createTopic(TOPIC, 1);
-            node.restart(() -> copy(metadata, directory.resolve("snapshot")));
+            tiered.produce("deleted", List.of("x"));
             upload(tiered, "a");
+            tiered.awaitOnlyRemote("deleted", 0, 1);
             node.restart(
                     () -> {
+                        copy(metadata, directory.resolve("snapshot"));
                         recoverFromSnapshot(metadata, node.config().dataDir());
-                        keys(store, "").forEach(store::delete);
                     });
+            var before = keys(store, "");
 
-            tiered.produce(TOPIC, List.of("b"));
-            try (var consumer = tiered.consumer(List.of(new TopicPartition(TOPIC, 0)), Map.of())) {
-                assertThat(consumer.poll(Duration.ofSeconds(7))).isEmpty();
-            }
-            assertThat(awaitProblem(tiered, HealthCode.REMOTE_LOG_CONFLICT))
-                    .contains("orders-0", "the metadata has lost");
-            assertThat(keys(store, "/data/")).isEmpty();
+            tiered.configure(Map.of("remote.log.delete.delay.ms", "0"));
+            tiered.cluster.deleteTopic("deleted");
+            // The upload replaces a manifest, and its local retention follows a collection.
+            upload(tiered, "b");
+            await("all objects stay")
+                    .during(Duration.ofSeconds(7))
+                    .until(() -> keys(store, "").containsAll(before));
 
-            var delete =
-                    "topic delete-records orders --before 1 --bootstrap "
-                            + tiered.cluster.bootstrap();
-            for (var command : List.of(delete + " --dry-run", delete)) {
-                assertThat(CliRunResult.of(command).succeeded())
-                        .as("the partition, its new start, and the deleted records")
-                        .containsPattern("0 +1 +1");
-            }
-            tiered.awaitOnlyRemote(TOPIC, 0, 2);
-            assertThat(tiered.readGrpc(TOPIC, 1)).containsExactly("b");
+            acknowledgeRecovery(tiered);
+            await("two data objects and one manifest").until(() -> keys(store, "/0/").size() == 3);
+            assertThat(tiered.readKafka(TOPIC, 2)).containsExactly("a", "b");
         }
     }
 
@@ -696,6 +696,12 @@ class UploadFaultsTest {
         }
         copy(directory.resolve("snapshot"), metadata);
         CliRunResult.of("recover-quorum --after-rollback --execute --config " + file).succeeded();
+    }
+
+    private static void acknowledgeRecovery(TieredCluster tiered) {
+        tiered.client
+                .admin()
+                .acknowledgeLoss(AcknowledgeLossRequest.newBuilder().setRecoveryEpoch(1).build());
     }
 
     private static int leader(TieredCluster tiered) throws Exception {

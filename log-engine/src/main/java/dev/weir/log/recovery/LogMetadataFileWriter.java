@@ -166,8 +166,7 @@ public final class LogMetadataFileWriter {
     /// return.
     ///
     /// @return `false`, without writing anything, if the generation has ended
-    public boolean writeLogStart(
-            long expectedGeneration, ProducerSnapshot start, long remoteVersion) {
+    public boolean writeLogStart(long expectedGeneration, ProducerSnapshot start) {
         lock.lock();
         try {
             if (expectedGeneration != generation) {
@@ -176,7 +175,7 @@ public final class LogMetadataFileWriter {
             // Recovery does not read the epochs of segments below the log start offset.
             storeJournaledEpochs();
             files.writeProducerSnapshot(start.offset, start.bytes);
-            files.writeLogStart(start.offset, remoteVersion);
+            files.writeLogStart(start.offset);
             return true;
         } finally {
             lock.unlock();

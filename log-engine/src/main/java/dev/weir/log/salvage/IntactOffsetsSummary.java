@@ -10,14 +10,12 @@ import java.util.List;
 ///
 /// @param directory the directory's name, without its path
 /// @param startOffset the recorded log start offset, or 0
-/// @param remoteVersion the [dev.weir.log.PartitionLog#remoteVersion] of that offset
 /// @param knownEndOffset the highest end offset that any file or checkpoint gives evidence of
 /// @param epochs the recorded leader epochs, or those of the intact batches if the file is lost
 /// @param intact the offsets whose batches passed their checks; ascending and disjoint
 public record IntactOffsetsSummary(
         String directory,
         long startOffset,
-        long remoteVersion,
         long knownEndOffset,
         LeaderEpochHistory epochs,
         List<OffsetRange> intact) {

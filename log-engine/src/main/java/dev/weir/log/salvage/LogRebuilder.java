@@ -98,7 +98,7 @@ public final class LogRebuilder {
     public void stage() {
         staging.create();
         try {
-            staging.writeLogStart(plan.startOffset(), plan.remoteVersion());
+            staging.writeLogStart(plan.startOffset());
             new CompactionCheckpoint(staging, plan.endOffset()).resetOffsets(plan.endOffset() + 1);
             if (!plan.lostRanges().isEmpty() || plan.skippedOffsets() > 0) {
                 findOutcomes();

@@ -16,14 +16,12 @@ import java.util.TreeMap;
 ///
 /// @param nodeId the replica that rebuilds its log and then becomes the leader
 /// @param startOffset the log start offset
-/// @param remoteVersion the [dev.weir.log.PartitionLog#remoteVersion] of that offset
 /// @param endOffset the offset that the next record gets
 /// @param epochs the leader epochs that the rebuilt log follows
 /// @param sourceRanges the source of each intact range; ascending and disjoint
 public record SalvagePlan(
         int nodeId,
         long startOffset,
-        long remoteVersion,
         long endOffset,
         LeaderEpochHistory epochs,
         List<SourceRange> sourceRanges) {
@@ -74,12 +72,6 @@ public record SalvagePlan(
 
     private static SalvagePlan of(int nodeId, List<Source> sources, LeaderEpochHistory epochs) {
         long start = sources.stream().mapToLong(it -> it.log().startOffset()).max().orElse(0);
-        long remoteVersion =
-                sources.stream()
-                        .filter(it -> it.log().startOffset() == start)
-                        .mapToLong(it -> it.log().remoteVersion())
-                        .max()
-                        .orElse(0);
         long knownEnd = start;
         var sourceRanges = new TreeMap<Long, SourceRange>();
         // Local segments come first because they can stay where they are.
@@ -104,8 +96,7 @@ public record SalvagePlan(
         boolean isEndCertain =
                 intactEnd >= knownEnd && sources.stream().anyMatch(Source::isComplete);
         long end = isEndCertain ? intactEnd : Math.max(intactEnd, knownEnd) + END_MARGIN;
-        return new SalvagePlan(
-                nodeId, start, remoteVersion, end, epochs, List.copyOf(sourceRanges.values()));
+        return new SalvagePlan(nodeId, start, end, epochs, List.copyOf(sourceRanges.values()));
     }
 
     /// Returns the offset at which a log may diverge from the reference history (KIP-101).

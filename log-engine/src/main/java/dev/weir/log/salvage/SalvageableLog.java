@@ -59,7 +59,6 @@ public final class SalvageableLog {
                 new IntactOffsetsSummary(
                         String.valueOf(files.directory().getFileName()),
                         files.readLogStart().orElse(0),
-                        files.readRemoteVersion(),
                         knownEnd,
                         merge(files.readEpochs().orElse(LeaderEpochHistory.empty()), epochs),
                         intact);

@@ -327,20 +327,12 @@ public final class PartitionFiles {
         }
     }
 
-    /// Reads the checkpointed log start offset. Returns empty if the file is missing or corrupt.
+    /// Reads the checkpointed log start offset, and ignores any bytes that follow it. Returns empty
+    /// if the file is missing or corrupt.
     public OptionalLong readLogStart() {
         return read(logStartFile())
                 .map(bytes -> OptionalLong.of(bytes.getLong()))
                 .orElse(OptionalLong.empty());
-    }
-
-    /// Reads the [dev.weir.log.PartitionLog#remoteVersion] that was checkpointed with the log start
-    /// offset. Returns 0 if there is none.
-    public long readRemoteVersion() {
-        return read(logStartFile())
-                .filter(bytes -> bytes.remaining() >= 2 * Long.BYTES)
-                .map(bytes -> bytes.getLong(bytes.position() + Long.BYTES))
-                .orElse(0L);
     }
 
     /// Returns the highest leader epoch whose leader is known to have had all records of this log:
@@ -363,15 +355,9 @@ public final class PartitionFiles {
                 .writeUnflushed(ByteBuffer.allocate(Integer.BYTES).putInt(epoch).array());
     }
 
-    /// Checkpoints the log start offset and its [dev.weir.log.PartitionLog#remoteVersion]. Durable
-    /// on return.
-    public void writeLogStart(long offset, long remoteVersion) {
-        logStartFile()
-                .write(
-                        ByteBuffer.allocate(2 * Long.BYTES)
-                                .putLong(offset)
-                                .putLong(remoteVersion)
-                                .array());
+    /// Checkpoints the log start offset. Durable on return.
+    public void writeLogStart(long offset) {
+        logStartFile().write(ByteBuffer.allocate(Long.BYTES).putLong(offset).array());
     }
 
     /// Reads the producer snapshot at an offset. Returns empty if it is missing or corrupt.

@@ -322,7 +322,7 @@ class JournalReplayTest {
     void skipsEntryWithoutASidecarBelowTheLogStart() {
         writeJournaledSegment();
         log.disk.delete(log.files.sidecar(0));
-        log.files.writeLogStart(2, 0);
+        log.files.writeLogStart(2);
 
         replay();
 
@@ -368,7 +368,7 @@ class JournalReplayTest {
     void skipsEntryOfMissingSegmentBelowTheLogStart() {
         writeJournaledSegment();
         log.disk.delete(log.files.log(0));
-        log.files.writeLogStart(2, 0);
+        log.files.writeLogStart(2);
 
         replay();
 

@@ -105,7 +105,7 @@ class QuarantineReaderTest {
     void leavesOutDeletedRecords() {
         var log = write(LogFixture.SMALL, 20, 200);
         LogFixture.flush(log);
-        LogFixture.files(directory).writeLogStart(3, 0);
+        LogFixture.files(directory).writeLogStart(3);
         quarantine();
 
         assertThat(readAll().startOffset()).isEqualTo(3);

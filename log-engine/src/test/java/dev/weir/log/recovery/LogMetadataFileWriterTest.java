@@ -29,7 +29,7 @@ class LogMetadataFileWriterTest {
     void dropsAllWritesOfAnEndedGeneration() {
         writer.beginGeneration(1);
 
-        assertThat(writer.writeLogStart(0, SNAPSHOT, 0)).isFalse();
+        assertThat(writer.writeLogStart(0, SNAPSHOT)).isFalse();
         writer.writeFirstEpochs(0, EPOCHS);
         writer.writeEpochs(0, EPOCHS);
         writer.write(0, EPOCHS, List.of(SNAPSHOT));

@@ -78,7 +78,7 @@ class RecoveryModeTest {
         log.writeSealed(0, batches(0, 1));
         log.writeSealed(2, batches(2, 3));
         log.writeActive(6, batches(6));
-        log.files.writeLogStart(2, 0);
+        log.files.writeLogStart(2);
         log.disk.delete(log.files.log(0));
 
         assertThat(ranges(log.recover(4, KEEP_ALL))).containsExactly("2-4");
@@ -168,9 +168,9 @@ class RecoveryModeTest {
         log.writeSealed(2, batches(2, 3));
         log.writeSealed(4, batches(4, 5));
 
-        log.files.writeLogStart(3, 0);
+        log.files.writeLogStart(3);
         assertThat(ranges(log.recover(6, KEEP_ALL))).containsExactly("2-4", "4-6");
-        log.files.writeLogStart(6, 0);
+        log.files.writeLogStart(6);
         assertThat(log.recover(6, KEEP_ALL).logEndOffset()).isEqualTo(6);
 
         assertThat(log.files.segmentBaseOffsets()).isEmpty();

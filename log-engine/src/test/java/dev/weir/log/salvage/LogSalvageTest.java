@@ -83,15 +83,14 @@ class LogSalvageTest {
     }
 
     @Test
-    void salvageTakesTheRemoteVersionFromTheReplicaWithTheHighestStart() {
+    void salvageTakesTheHighestStartOfAllReplicas() {
         var disk = replicaWithout(0, 1, 2, 3);
 
-        salvage(disk, replicaStartingAt(segments.get(1).baseOffset(), 7), replicaStartingAt(1, 9));
+        salvage(disk, replicaStartingAt(segments.get(1).baseOffset()), replicaStartingAt(1));
 
         try (var directory = fixture.on(disk).open();
                 var log = LogFixture.log(directory)) {
             assertThat(log.logStartOffset()).isEqualTo(segments.get(1).baseOffset());
-            assertThat(log.remoteVersion()).isEqualTo(7);
         }
     }
 
@@ -323,11 +322,11 @@ class LogSalvageTest {
         return disk;
     }
 
-    private SimulatedDisk replicaStartingAt(long offset, long remoteVersion) {
+    private SimulatedDisk replicaStartingAt(long offset) {
         var disk = replicaWithout();
         try (var directory = fixture.on(disk).open();
                 var log = LogFixture.log(directory)) {
-            log.advanceLogStart(offset, remoteVersion);
+            log.advanceLogStart(offset);
             log.beginLogStartCheckpoint().orElseThrow().run();
         }
         return disk;

@@ -320,7 +320,6 @@ final class FollowerSessionManager {
                         session,
                         leaderEpoch,
                         point.logStart(),
-                        point.remoteVersion(),
                         point.epochHistory(),
                         point.producerStates(),
                         context.log().purgeOffset(),

@@ -86,9 +86,6 @@ final class FollowerState implements EpochState {
     /// Whether the last acknowledgement reported delayed fetches on this replica.
     private boolean reportedReaders;
 
-    /// The leader's log start offset, or [Long#MAX_VALUE] before its first push or reset.
-    private long leaderLogStart = Long.MAX_VALUE;
-
     private long leaderHighWatermark;
     private long nextActionMs;
     private int failures;
@@ -372,7 +369,6 @@ final class FollowerState implements EpochState {
         }
         session = null;
         truncating = true;
-        leaderLogStart = reset.logStart();
         context.setRecopying(reset.isRecopy());
         context.emit(new ReplicaEffect.ResetTo(reset));
     }
@@ -413,8 +409,6 @@ final class FollowerState implements EpochState {
             fail();
             return;
         }
-        leaderLogStart = push.logStart();
-        adoptRemoteVersion(push);
         ackDue |= !accepted || push.batches().sizeBytes() == 0;
         if (push.batches().sizeBytes() > 0) {
             appending = push;
@@ -461,22 +455,8 @@ final class FollowerState implements EpochState {
         leaderHighWatermark = Math.max(leaderHighWatermark, push.highWatermark());
         context.highWatermark().raiseTo(Math.min(push.highWatermark(), end));
         if (push.logStart() > context.log().logStartOffset() && push.logStart() <= end) {
-            context.emit(new ReplicaEffect.AdvanceLogStart(push.logStart(), push.remoteVersion()));
+            context.emit(new ReplicaEffect.AdvanceLogStart(push.logStart()));
         }
-    }
-
-    /// At the same start offset, a lower version is one that the leader has taken after a rollback.
-    /// A higher one may be outdated, and a leader of an earlier release sends 0.
-    private void adoptRemoteVersion(ReplicaMessage.Push push) {
-        if (push.logStart() == context.log().logStartOffset()
-                && push.remoteVersion() > 0
-                && push.remoteVersion() < context.log().remoteVersion()) {
-            context.emit(new ReplicaEffect.SetRemoteVersion(push.remoteVersion()));
-        }
-    }
-
-    boolean isLogStartAheadOfLeader() {
-        return context.log().logStartOffset() > leaderLogStart;
     }
 
     @Override

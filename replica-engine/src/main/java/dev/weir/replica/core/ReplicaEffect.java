@@ -152,13 +152,7 @@ public sealed interface ReplicaEffect {
 
     /// Deletes the records below an offset, which the leader no longer retains. No completion event
     /// is required.
-    ///
-    /// @param remoteVersion see [dev.weir.log.PartitionLog#remoteVersion]
-    record AdvanceLogStart(long offset, long remoteVersion) implements ReplicaEffect {}
-
-    /// Replaces the [dev.weir.log.PartitionLog#remoteVersion] of the current log start offset with
-    /// the leader's. No completion event is required.
-    record SetRemoteVersion(long remoteVersion) implements ReplicaEffect {}
+    record AdvanceLogStart(long offset) implements ReplicaEffect {}
 
     /// Proposes an ISR to the controller. The caller must deliver `IsrResponse`, with the outcome
     /// `Unknown` if there is no response.

@@ -132,8 +132,7 @@ final class ReplicaInvariants {
             case ReplicaEffect.AppendReplicated _,
                     ReplicaEffect.TruncateTo _,
                     ReplicaEffect.ResetTo _,
-                    ReplicaEffect.ResetToRemoteEnd _,
-                    ReplicaEffect.SetRemoteVersion _ ->
+                    ReplicaEffect.ResetToRemoteEnd _ ->
                     check(!isLeading, "the leader acts as a follower in epoch", epoch);
             default -> {
                 // The other effects are valid in any state.

@@ -41,9 +41,6 @@ public interface ReplicaLogView extends ProducerStateView {
     /// Returns the first retained offset.
     long logStartOffset();
 
-    /// See [dev.weir.log.PartitionLog#remoteVersion].
-    long remoteVersion();
-
     /// Returns the offset, exclusive, below which the log may lack tombstones; see
     /// [dev.weir.log.PartitionLog#purgeOffset]. Compaction can raise it at any time.
     default long purgeOffset() {

@@ -195,15 +195,6 @@ public final class ReplicaStateMachine {
         return committed.isElectable(context.nodeId());
     }
 
-    /// Returns whether a remote log that is older than the log's stored version proves a rollback
-    /// of the metadata. It does on a leader. A follower's metadata may merely lag, unless its log
-    /// starts above the leader's, because that offset dates from an earlier leader epoch.
-    public boolean canDetectRollback() {
-        return epochState instanceof LeaderState
-                || (epochState instanceof FollowerState follower
-                        && follower.isLogStartAheadOfLeader());
-    }
-
     /// Returns whether the log is the current leader's, or is known to be a prefix of it.
     public boolean matchesLeader() {
         return epochState instanceof LeaderState

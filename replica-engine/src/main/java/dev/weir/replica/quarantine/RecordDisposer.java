@@ -114,7 +114,7 @@ public final class RecordDisposer {
                 quarantineUnless(evidence, log, log.logStartOffset(), nowMs);
             }
         }
-        log.resetTo(reset.logStart(), history, states, reset.purgeOffset(), reset.remoteVersion());
+        log.resetTo(reset.logStart(), history, states, reset.purgeOffset());
     }
 
     /// Empties the log of an elected replica, and restarts it at the end of the remote log. The
@@ -128,9 +128,7 @@ public final class RecordDisposer {
                 endOffset,
                 LeaderEpochHistory.empty()
                         .assign(Math.max(0, remote.lastLeaderEpoch()), endOffset - 1),
-                new ProducerStates(ProducerStates.DEFAULT_MAX_PRODUCERS, endOffset),
-                0,
-                remote.version());
+                new ProducerStates(ProducerStates.DEFAULT_MAX_PRODUCERS, endOffset));
     }
 
     /// Returns whether the log is an unfinished copy of offsets that are still kept. Copies that

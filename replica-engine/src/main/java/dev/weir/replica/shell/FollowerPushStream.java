@@ -351,7 +351,6 @@ final class FollowerPushStream {
                         batches,
                         view.highWatermark(),
                         log.logStartOffset(),
-                        log.remoteVersion(),
                         isThrottled);
         nextOffset = endOffset;
         pushDue = false;

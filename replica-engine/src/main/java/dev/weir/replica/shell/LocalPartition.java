@@ -483,15 +483,6 @@ public final class LocalPartition implements Partition {
     }
 
     @Override
-    public boolean hasLostUploads() {
-        var view = processor.view();
-        // Retention may have acted on a newer view in the meantime.
-        return PartitionReader.isLeading(view)
-                && LostUploads.existIn(log, view)
-                && view.remote().equals(processor.view().remote());
-    }
-
-    @Override
     public Optional<TierStatus> tierStatus() {
         // Read first, so that it is not above the remote end because the view is older.
         long localStartOffset = log.logStartOffset();
@@ -550,7 +541,9 @@ public final class LocalPartition implements Partition {
                 view.replicas(),
                 view.isr(),
                 PartitionReader.isLeading(view),
-                hasLostUploads() ? view.deletedEndOffset() : view.startOffset(log.logStartOffset()),
+                reader.isHeldByRecovery(view)
+                        ? view.deletedEndOffset()
+                        : view.startOffset(log.logStartOffset()),
                 view.localStartOffset(log.logStartOffset()),
                 view.highWatermark(),
                 reader.lastStableOffset(view),
@@ -671,7 +664,6 @@ public final class LocalPartition implements Partition {
                 && !view.isAheadOfLeader()
                 && !processor.isRequiredFollowerLow()
                 && !isCompactionBehind()
-                && !hasLostUploads()
                 && log.blockingBatchOffset().isEmpty()
                 && log.failure().isEmpty()
                 && fault().isEmpty();

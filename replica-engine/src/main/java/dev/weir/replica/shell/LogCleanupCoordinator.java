@@ -34,7 +34,6 @@ final class LogCleanupCoordinator {
 
     /// Starts retention and compaction if they are due. Must not be called during a truncation.
     ///
-    /// @param remoteVersion the [PartitionLog#remoteVersion] of a new log start offset
     /// @param removableEnd the limit for retention, exclusive
     /// @param keepsOpenTransactions whether retention also stops at the last stable offset
     /// @param committedEnd the limit for compaction, exclusive
@@ -46,7 +45,6 @@ final class LogCleanupCoordinator {
     /// @return whether the log start offset advanced
     boolean maybeStart(
             RetentionScope scope,
-            long remoteVersion,
             long removableEnd,
             boolean keepsOpenTransactions,
             long committedEnd,
@@ -57,11 +55,7 @@ final class LogCleanupCoordinator {
         // At time 0 nothing has expired, but size-based retention still applies.
         var hasAdvanced =
                 retention.advanceLogStart(
-                        scope,
-                        remoteVersion,
-                        removableEnd,
-                        keepsOpenTransactions,
-                        expiryMs.orElse(0));
+                        scope, removableEnd, keepsOpenTransactions, expiryMs.orElse(0));
         // Compaction needs a trusted clock, because it removes tombstones by age.
         expiryMs.ifPresent(
                 wallMs ->

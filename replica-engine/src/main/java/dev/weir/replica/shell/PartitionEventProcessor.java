@@ -334,7 +334,6 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                 log.boundCopiedHighWatermark();
             }
             replacedLogs.check(replica, view);
-            updateRemoteVersion();
         }
         releaseWrittenBatches();
         credit.renew(replica, deferredEffects::add);
@@ -482,8 +481,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                         reportCommittedTruncation(report);
                 case ReplicaEffect.ReportAbortAfterUncleanElection report -> reportAbort(report);
                 case ReplicaEffect.ReportIncompleteLeader report -> reportIncompleteLeader(report);
-                case ReplicaEffect.AdvanceLogStart start -> adoptLogStart(start);
-                case ReplicaEffect.SetRemoteVersion(long version) -> setRemoteVersion(version);
+                case ReplicaEffect.AdvanceLogStart(long offset) -> adoptLogStart(offset);
             }
         }
         if (pushed != null) {
@@ -517,7 +515,6 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
         var allInSync = state.isr().containsAll(state.replicas());
         if (cleanup.maybeStart(
                 retentionScope(state),
-                LostUploads.nextRemoteVersion(log, state),
                 replica.removableEnd(),
                 !replica.isBlockedByFullFollowers(),
                 committedEnd,
@@ -541,26 +538,11 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
 
     /// A tiered log can receive more records between two periodic checks than its disk holds, so a
     /// follower deletes its segments when the leader does.
-    private void adoptLogStart(ReplicaEffect.AdvanceLogStart start) {
-        log.advanceLogStart(start.offset(), start.remoteVersion());
+    private void adoptLogStart(long offset) {
+        log.advanceLogStart(offset);
         if (!view.remote().isEmpty()) {
             mailbox().post(new PartitionMailboxMessage.Clean());
         }
-    }
-
-    private void updateRemoteVersion() {
-        if (LostUploads.isVersionMissing(log, view)
-                || (LostUploads.isCoveredByOlderVersion(log, view)
-                        && replica.canDetectRollback())) {
-            setRemoteVersion(view.remote().version());
-            pushStreams.forcePushAll();
-        }
-    }
-
-    /// Queues a cleanup, which checkpoints the version.
-    private void setRemoteVersion(long version) {
-        log.setRemoteVersion(version);
-        mailbox().post(new PartitionMailboxMessage.Clean());
     }
 
     private void freeSpace() {

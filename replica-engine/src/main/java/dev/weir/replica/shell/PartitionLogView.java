@@ -64,11 +64,6 @@ record PartitionLogView(PartitionLog log, KeyHashMemory keyHashMemory) implement
     }
 
     @Override
-    public long remoteVersion() {
-        return log.remoteVersion();
-    }
-
-    @Override
     public long purgeOffset() {
         return log.purgeOffset();
     }
@@ -108,7 +103,6 @@ record PartitionLogView(PartitionLog log, KeyHashMemory keyHashMemory) implement
         var start = log.logStartOffset();
         return new LogResetPoint(
                 start,
-                log.remoteVersion(),
                 ByteBuffer.wrap(log.epochs().truncateFromEnd(start).encode()),
                 ByteBuffer.wrap(log.producersAtStart()));
     }

@@ -138,7 +138,7 @@ final class PartitionReader {
                     when command.offset() >= state.deletedEndOffset()
                             && command.offset() < log.logStartOffset()
                             && isStartInDoubt(state) ->
-                    failRemote(fetch, describeDoubt());
+                    failRemote(fetch, describeDoubt(state));
             case FetchDecision.OutOfRange _ -> fetch.complete(outOfRange(fetch, state));
             case FetchDecision.ConfirmLeadership _ ->
                     confirmLeadership(fetch, state.role().leaderEpoch());
@@ -249,7 +249,7 @@ final class PartitionReader {
                             command.maxBytes(),
                             command.isStreaming(),
                             command.owner());
-            switch (remote.read(request)) {
+            switch (readRemoteLog(request)) {
                 case RemoteReader.Batches(var slice, var aborted) ->
                         fetch.complete(
                                 isolate(
@@ -273,6 +273,13 @@ final class PartitionReader {
             logInternalError(e);
             fetch.complete(new FetchOutcome.Failed());
         }
+    }
+
+    /// Every fetch and lookup reaches the remote tier through this method.
+    private RemoteReader.Result readRemoteLog(RemoteReader.Request request) {
+        return isHeldByRecovery(view.get())
+                ? new RemoteReader.Unavailable(describeHold())
+                : remote.read(request);
     }
 
     private void awaitDownload(QueuedFetch fetch, RemoteReader.Loading loading, int downloads) {
@@ -341,7 +348,7 @@ final class PartitionReader {
 
     private RemoteLookup remoteLookup(ResourceOwner owner, long startOffset, long endOffset) {
         return new RemoteLookup(
-                remote, log.partition(), view, readers, owner, startOffset, endOffset);
+                this::readRemoteLog, log.partition(), view, readers, owner, startOffset, endOffset);
     }
 
     /// Removes or lists the aborted batches, if the fetch requires it. Takes ownership of `slice`.
@@ -456,17 +463,38 @@ final class PartitionReader {
     /// Returns whether the offsets below the local log may only appear to have expired. Clients
     /// must not skip them then; see [RemoteReader#isStartOffsetKnown].
     private boolean isStartInDoubt(ReplicaStateSnapshot state) {
-        return state.remote().isEmpty()
-                && log.logStartOffset() > state.deletedEndOffset()
-                && !(state.role() instanceof ReplicaRole.Follower)
-                && (LostUploads.existIn(log, state)
-                        || !remote.isStartOffsetKnown(log.partition(), state.role().leaderEpoch()));
+        return isHeldByRecovery(state)
+                || (state.remote().isEmpty()
+                        && answersForRemovedRecords(state)
+                        && !remote.isStartOffsetKnown(log.partition(), state.role().leaderEpoch()));
     }
 
-    private String describeDoubt() {
-        return "the leader cannot yet rule out that the object store has offsets below "
+    /// Returns whether there are offsets below the local log that wait for the acknowledgement of a
+    /// quorum recovery.
+    boolean isHeldByRecovery(ReplicaStateSnapshot state) {
+        return answersForRemovedRecords(state) && remote.isHeldByRecovery(log.partition());
+    }
+
+    /// Returns whether records have left the disk without a request to delete them, and this
+    /// replica serves their readers. A follower redirects them.
+    private boolean answersForRemovedRecords(ReplicaStateSnapshot state) {
+        return log.logStartOffset() > state.deletedEndOffset()
+                && !(state.role() instanceof ReplicaRole.Follower);
+    }
+
+    private String describeDoubt(ReplicaStateSnapshot state) {
+        return isHeldByRecovery(state)
+                ? describeHold()
+                : "the leader cannot yet rule out that the object store has offsets below "
+                        + log.logStartOffset()
+                        + "; if this persists, run 'weir cluster health'";
+    }
+
+    private String describeHold() {
+        return "offsets below "
                 + log.logStartOffset()
-                + "; if this persists, run 'weir cluster health'";
+                + " cannot be read until an operator acknowledges the quorum recovery; run 'weir"
+                + " cluster health'";
     }
 
     /// Returns the start offset for a successful result. Share groups drop the records below it.
@@ -591,7 +619,7 @@ final class PartitionReader {
         }
         if (!(query instanceof OffsetQuery.Latest || query instanceof OffsetQuery.TierBoundary)
                 && isStartInDoubt(state)) {
-            listener.onOutcome(new ListOffsetsOutcome.RemoteUnavailable(describeDoubt()));
+            listener.onOutcome(new ListOffsetsOutcome.RemoteUnavailable(describeDoubt(state)));
             return;
         }
         if (!(query instanceof OffsetQuery.Earliest || query instanceof OffsetQuery.TierBoundary)

@@ -72,15 +72,10 @@ final class RetentionEnforcer {
     /// Advances the log start offset according to the topic's retention settings and requested
     /// deletions.
     ///
-    /// @param remoteVersion the [PartitionLog#remoteVersion] of the new offset
     /// @param removableEnd the exclusive limit; records at or above it are always kept
     /// @return whether the log start offset advanced
     boolean advanceLogStart(
-            RetentionScope scope,
-            long remoteVersion,
-            long removableEnd,
-            boolean keepsOpenTransactions,
-            long wallMs) {
+            RetentionScope scope, long removableEnd, boolean keepsOpenTransactions, long wallMs) {
         long before = log.logStartOffset();
         long start = log.retentionStartOffset(scope, removableEnd, keepsOpenTransactions, wallMs);
         if (start == before) {
@@ -89,7 +84,7 @@ final class RetentionEnforcer {
         LOG.atInfo()
                 .addKeyValue("partition", log.partition())
                 .log("Retention is advancing the log start offset from {} to {}", before, start);
-        log.advanceLogStart(start, remoteVersion);
+        log.advanceLogStart(start);
         return true;
     }
 

@@ -39,8 +39,6 @@ final class FakeLogQuery implements ReplicaLogView {
 
     LeaderEpochHistory epochs = LeaderEpochHistory.empty();
 
-    long remoteVersion;
-
     FakeLogQuery(RecoveredLogState log, ProducerStates producers) {
         this.producers = producers;
         startOffset = log.logStartOffset();
@@ -79,11 +77,6 @@ final class FakeLogQuery implements ReplicaLogView {
     }
 
     @Override
-    public long remoteVersion() {
-        return remoteVersion;
-    }
-
-    @Override
     public long logStartOffset() {
         return startOffset;
     }
@@ -117,7 +110,6 @@ final class FakeLogQuery implements ReplicaLogView {
     public LogResetPoint resetPoint() {
         return new LogResetPoint(
                 startOffset,
-                0,
                 ByteBuffer.wrap(epochs.truncateFromEnd(startOffset).encode()),
                 ByteBuffer.wrap(new byte[] {1}));
     }

@@ -28,8 +28,6 @@ import dev.weir.replica.core.replication.ReplicationLane;
 import dev.weir.replica.core.replication.ReplicationSessionId;
 
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -432,41 +430,7 @@ class FollowerStateTest {
         follower.receive(OTHER, new ReplicaMessage.Push(session, 5, 9, PushedBatches.NONE, 9, 20));
 
         assertThat(follower.take(ReplicaEffect.AdvanceLogStart.class))
-                .containsExactly(new ReplicaEffect.AdvanceLogStart(4, 0));
-    }
-
-    @ParameterizedTest
-    @CsvSource({"0, 6, true", "0, 7, false", "0, 8, false", "0, 0, false", "20, 6, false"})
-    void adoptsOnlyALowerRemoteVersionAtItsOwnLogStart(
-            long logStart, long version, boolean adopts) {
-        follower.log.remoteVersion = 7;
-        var session = follow(Durability.FSYNC, true).session();
-
-        follower.receive(
-                OTHER,
-                new ReplicaMessage.Push(
-                        session, 5, 9, PushedBatches.NONE, 9, logStart, version, false));
-
-        assertThat(follower.take(ReplicaEffect.SetRemoteVersion.class))
-                .isEqualTo(
-                        adopts ? List.of(new ReplicaEffect.SetRemoteVersion(version)) : List.of());
-    }
-
-    @Test
-    void logStartOfAResetCanBeNewerThanTheMetadata() {
-        var session = follow(Durability.FSYNC, true).session();
-        follower.receive(OTHER, new ReplicaMessage.Push(session, 5, 9, PushedBatches.NONE, 9, 0));
-        // A push at the wrong offset ends the session.
-        follower.receive(OTHER, new ReplicaMessage.Push(session, 5, 30, PushedBatches.NONE, 9, 0));
-        follower.tick(50);
-        var empty = ByteBuffer.allocate(0);
-
-        follower.receive(OTHER, new ReplicaMessage.Reset(opened().session(), 5, 20, empty, empty));
-        follower.log.startOffset = 20;
-        follower.log.epochs = LeaderEpochHistory.empty();
-        follower.step(new ReplicaEvent.ResetDone(20));
-
-        assertThat(follower.replica.canDetectRollback()).isFalse();
+                .containsExactly(new ReplicaEffect.AdvanceLogStart(4));
     }
 
     // ---- lanes
@@ -773,7 +737,7 @@ class FollowerStateTest {
         follower.step(new ReplicaEvent.AppendRejected("no room"));
 
         assertThat(follower.take(ReplicaEffect.AdvanceLogStart.class))
-                .containsExactly(new ReplicaEffect.AdvanceLogStart(4, 0));
+                .containsExactly(new ReplicaEffect.AdvanceLogStart(4));
     }
 
     @Test

@@ -126,7 +126,6 @@ class RecopyTest {
                         open.session(),
                         5,
                         0,
-                        0,
                         ByteBuffer.allocate(4),
                         ByteBuffer.allocate(1),
                         30,

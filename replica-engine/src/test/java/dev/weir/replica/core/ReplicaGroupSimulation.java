@@ -353,9 +353,9 @@ final class ReplicaGroupSimulation {
                 case ReplicaEffect.StopPush(int follower) -> node.pushStreams.remove(follower);
                 case ReplicaEffect.TruncateTo(long offset) -> truncate(node, offset);
                 case ReplicaEffect.ResetTo(var reset) -> reset(node, reset);
-                case ReplicaEffect.ResetToRemoteEnd _, ReplicaEffect.SetRemoteVersion _ ->
+                case ReplicaEffect.ResetToRemoteEnd _ ->
                         throw new AssertionError("the partition has no remote log");
-                case ReplicaEffect.AdvanceLogStart(long offset, _) -> node.advanceLogStart(offset);
+                case ReplicaEffect.AdvanceLogStart(long offset) -> node.advanceLogStart(offset);
                 case ReplicaEffect.ProposeIsr proposal -> propose(node, proposal);
                 case ReplicaEffect.ConfirmFsync report -> {
                     var incarnation = node.incarnation;

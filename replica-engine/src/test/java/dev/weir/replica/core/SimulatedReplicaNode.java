@@ -145,11 +145,6 @@ final class SimulatedReplicaNode implements ReplicaLogView {
     }
 
     @Override
-    public long remoteVersion() {
-        return 0;
-    }
-
-    @Override
     public long logStartOffset() {
         return start;
     }
@@ -173,7 +168,6 @@ final class SimulatedReplicaNode implements ReplicaLogView {
     public LogResetPoint resetPoint() {
         return new LogResetPoint(
                 start,
-                0,
                 ByteBuffer.wrap(epochs.truncateFromEnd(start).encode()),
                 ByteBuffer.wrap(new byte[0]));
     }

@@ -132,7 +132,7 @@ class RecordDisposerTest {
     private static void recopy(PartitionLog log) {
         var none = ByteBuffer.allocate(0);
         var session = new ReplicationSessionId(new UUID(1, 1), 1);
-        var reset = new ReplicaMessage.Reset(session, 9, 0, 0, none, none, 99, true);
+        var reset = new ReplicaMessage.Reset(session, 9, 0, none, none, 99, true);
         var states = new ProducerStates(ProducerStates.DEFAULT_MAX_PRODUCERS, 0);
         RecordDisposer.reset(log, reset, LeaderEpochHistory.empty(), states, 0, false, 1);
     }

@@ -88,6 +88,7 @@ public final class InMemoryReplicaCluster {
     DeletionBoundary deletion = DeletionBoundary.NONE;
     RemoteLogState remote = RemoteLogState.NONE;
     boolean allowsLocalRetention = true;
+    boolean isHeldByRecovery;
     public List<Integer> isr = new ArrayList<>();
     List<Integer> elr = List.of();
 
@@ -146,6 +147,11 @@ public final class InMemoryReplicaCluster {
         @Override
         public Result read(Request request) {
             return NONE.read(request);
+        }
+
+        @Override
+        public boolean isHeldByRecovery(TopicIdPartition id) {
+            return isHeldByRecovery;
         }
 
         @Override
@@ -354,7 +360,6 @@ public final class InMemoryReplicaCluster {
                             new CopiedBatches(copy),
                             push.highWatermark(),
                             push.logStart(),
-                            push.remoteVersion(),
                             push.isThrottled());
         }
         var to = nodes.get(inFlight.to());

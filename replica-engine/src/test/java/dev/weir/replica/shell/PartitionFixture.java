@@ -64,6 +64,7 @@ public final class PartitionFixture {
     Executor readers = Runnable::run;
     RemoteReader remote = RemoteReader.NONE;
     boolean isStartOffsetKnown = true;
+    boolean isHeldByRecovery;
     long nowNs;
     long wallMs = TestBatches.WALL_MS;
     boolean isClockReliable = true;
@@ -101,6 +102,11 @@ public final class PartitionFixture {
                                     @Override
                                     public Result read(Request request) {
                                         return remote.read(request);
+                                    }
+
+                                    @Override
+                                    public boolean isHeldByRecovery(TopicIdPartition id) {
+                                        return isHeldByRecovery;
                                     }
 
                                     @Override

@@ -20,6 +20,8 @@ import dev.weir.replica.core.partition.PartitionConfig;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -85,6 +87,35 @@ class RemoteFetchTest {
         fixture.isStartOffsetKnown = true;
         fetch(params(5, false));
         assertThat(outcomes).containsExactly(new FetchOutcome.OffsetOutOfRange(5, 10, 10, 1));
+    }
+
+    /// Offset 5 is in the remote log, below it, above it, or the remote log is empty.
+    @ParameterizedTest
+    @CsvSource({"0, 10", "7, 10", "0, 3", "0, 0"})
+    void recoveryHoldsOnlyReadsBelowTheLocalLog(long remoteStart, long remoteEnd) {
+        apply(assignment(2, remoteStart, remoteEnd));
+        fixture.isHeldByRecovery = true;
+        var lookups = new ArrayList<ListOffsetsOutcome>();
+
+        fetch(params(5, false));
+        fetch(params(10, false));
+        for (var query :
+                List.of(
+                        new OffsetQuery.Earliest(),
+                        new OffsetQuery.ForTimestamp(1, IsolationLevel.READ_COMMITTED),
+                        OffsetQuery.TierBoundary.EARLIEST_LOCAL)) {
+            fixture.partition.listOffsets(query, OptionalInt.empty(), lookups::add);
+        }
+
+        var reason =
+                "offsets below 10 cannot be read until an operator acknowledges the quorum"
+                        + " recovery; run 'weir cluster health'";
+        assertThat(outcomes.removeFirst()).isEqualTo(new FetchOutcome.RemoteUnavailable(reason));
+        assertThat(((FetchOutcome.Data) outcomes.removeFirst()).logStartOffset()).isZero();
+        assertThat(((ListOffsetsOutcome.Found) lookups.removeLast()).offset()).isEqualTo(10);
+        assertThat(lookups)
+                .hasSize(2)
+                .containsOnly(new ListOffsetsOutcome.RemoteUnavailable(reason));
     }
 
     @Test

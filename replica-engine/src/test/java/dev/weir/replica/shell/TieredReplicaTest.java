@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.RemoteLogState;
 import dev.weir.log.LogConfig;
-import dev.weir.log.LogStartCheckpoint;
-import dev.weir.log.PartitionLog;
 import dev.weir.log.retention.RetentionPolicy;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.replica.FetchOutcome;
@@ -186,161 +184,44 @@ class TieredReplicaTest {
     /// Node 2 has adopted the leader's log start offset, and node 3 has copied it.
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3})
-    void everyReplicaDetectsThatTheMetadataHasLostItsUploads(int nextLeader) {
+    void everyLeaderHoldsReadsIfARecoveryHasLostItsUploads(int nextLeader) {
         removeUploadedRecord();
         cluster.start(3, new SimulatedDisk());
         cluster.elect(1, 1, 2);
         cluster.advanceTime(1_000);
 
         cluster.remote = RemoteLogState.NONE;
+        cluster.isHeldByRecovery = true;
         cluster.elect(nextLeader, 1, 2, 3);
         cluster.advanceTime(1_000);
 
         assertLocalRecords("b");
-        assertThat(cluster.leader().partition.hasLostUploads()).isTrue();
         assertThat(lookUpEarliest()).isInstanceOf(ListOffsetsOutcome.RemoteUnavailable.class);
         assertThat(cluster.leader().partition.status().logStartOffset()).isZero();
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {1, 2})
-    void logWithoutARemoteVersionTakesItFromTheMetadata(int nextLeader) {
-        removeUploadedRecord();
-        for (var node : cluster.nodes.values()) {
-            node.log.setRemoteVersion(0);
-            node.log.beginLogStartCheckpoint().ifPresent(each -> runCheckpoint(node.log, each));
-        }
-        cluster.publish();
-        cluster.settle();
-
-        cluster.remote = RemoteLogState.NONE;
-        cluster.elect(nextLeader, 1, 2, 3);
-        cluster.advanceTime(1_000);
-
-        assertThat(cluster.leader().partition.hasLostUploads()).isTrue();
-    }
-
-    private static void runCheckpoint(PartitionLog log, LogStartCheckpoint checkpoint) {
-        checkpoint.run();
-        log.complete(checkpoint);
-    }
-
-    /// Node 2 is connected during the rollback, and node 3 only after the remote log has expired.
-    @ParameterizedTest
-    @ValueSource(ints = {1, 2, 3})
-    void olderRemoteLogThatReachesTheLocalLogLosesNoUploads(int nextLeader) {
-        removeRecordsOfNewerHistory(1);
-        cluster.partition(1, 3, true);
-        commit(0, 1, 1);
-        cluster.remote = RemoteLogState.empty(2);
-        cluster.publish();
-        cluster.heal();
-        cluster.advanceTime(3_000);
-
-        cluster.elect(nextLeader, 1, 2, 3);
-        cluster.advanceTime(1_000);
-
-        assertLocalRecords("b", "c");
-        assertThat(cluster.leader().partition.hasLostUploads()).isFalse();
-        assertThat(lookUp(new OffsetQuery.Earliest())).isEqualTo(1);
-    }
-
-    /// Node 3 was disconnected while the others removed a, and becomes their leader.
     @Test
-    void followerThatStartsAboveItsLeaderTakesTheVersionOfAnOlderRemoteLog() {
-        write("a", "b");
-        cluster.partition(1, 3, true);
-        cluster.remote = new RemoteLogState(100, 1, 1, 0, 1, 1, 100, TestBatches.WALL_MS);
-        cluster.publish();
-        expire();
-        cluster.allowsLocalRetention = false;
-        cluster.remote = remote(0, 1, 1);
-        cluster.elect(3, 1, 2, 3);
-        cluster.heal();
-        cluster.advanceTime(3_000);
-        assertThat(cluster.leader().records()).containsExactly("a", "b");
-
-        cluster.remote = RemoteLogState.empty(2);
-        cluster.elect(2, 1, 2, 3);
-        cluster.advanceTime(1_000);
-
-        assertThat(cluster.leader().records()).containsExactly("b");
-        assertThat(cluster.leader().partition.hasLostUploads()).isFalse();
-    }
-
-    /// Offset 1 is in neither tier, and has not expired with the remote log.
-    @Test
-    void olderRemoteLogThatEndsBelowTheLocalLogHidesNoLostUploads() {
-        removeRecordsOfNewerHistory(2);
-        commit(0, 1, 1);
-
-        cluster.remote = RemoteLogState.empty(2);
-        cluster.publish();
-        cluster.settle();
-
-        assertThat(cluster.leader().partition.hasLostUploads()).isTrue();
-    }
-
-    @Test
-    void idleFollowersReceiveTheVersionOfAnOlderRemoteLogAtOnce() {
-        removeRecordsOfNewerHistory(1);
-
-        commit(0, 1, 1);
-
-        assertThat(cluster.nodes.values())
-                .allSatisfy(
-                        node -> {
-                            assertThat(node.log.remoteVersion()).isOne();
-                            assertThat(node.log.beginLogStartCheckpoint()).isEmpty();
-                        });
-    }
-
-    @Test
-    void followerWithOlderMetadataKeepsTheLeadersVersion() {
-        removeRecordsOfNewerHistory(1);
-
-        cluster.remote = remote(0, 1, 1);
-        cluster.publishTo(2);
-        cluster.settle();
-
-        assertThat(cluster.node(2).log.remoteVersion()).isEqualTo(100);
-    }
-
-    /// Writes a, b and c, and removes those below `endOffset` in favor of version 100.
-    private void removeRecordsOfNewerHistory(long endOffset) {
-        write("a", "b", "c");
-        cluster.remote = new RemoteLogState(100, 1, 1, 0, endOffset, 1, 100, TestBatches.WALL_MS);
-        cluster.publish();
-        cluster.settle();
-        expire();
-    }
-
-    @Test
-    void disablingTieringLosesNoUploads() {
+    void disablingTieringRaisesTheEarliestOffset() {
         removeUploadedRecord();
 
         cluster.remote = RemoteLogState.empty(2);
         cluster.publish();
         cluster.settle();
 
-        assertThat(cluster.leader().partition.hasLostUploads()).isFalse();
         assertThat(lookUp(new OffsetQuery.Earliest())).isEqualTo(1);
     }
 
     @Test
-    void lostUploadsOutlastRetentionUntilTheyAreDeleted() {
+    void recoveryHoldsNoRecordsThatWereDeletedOnRequest() {
         removeUploadedRecord();
-        write("c", "d", "e");
         cluster.remote = RemoteLogState.NONE;
-        retainOnly(3);
-        assertLocalRecords("c", "d", "e");
-        assertThat(cluster.leader().partition.hasLostUploads()).isTrue();
+        cluster.isHeldByRecovery = true;
 
-        cluster.deletion = new DeletionBoundary(2, cluster.leaderEpoch);
-        retainOnly(1);
+        cluster.deletion = new DeletionBoundary(1, cluster.leaderEpoch);
+        cluster.publish();
+        cluster.settle();
 
-        assertLocalRecords("e");
-        assertThat(cluster.leader().partition.hasLostUploads()).isFalse();
+        assertThat(lookUp(new OffsetQuery.Earliest())).isEqualTo(1);
     }
 
     @Test

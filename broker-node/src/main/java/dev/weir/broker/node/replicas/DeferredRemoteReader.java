@@ -22,6 +22,11 @@ public final class DeferredRemoteReader implements RemoteReader {
     }
 
     @Override
+    public boolean isHeldByRecovery(TopicIdPartition partition) {
+        return delegate.isHeldByRecovery(partition);
+    }
+
+    @Override
     public boolean isStartOffsetKnown(TopicIdPartition partition, int leaderEpoch) {
         return delegate.isStartOffsetKnown(partition, leaderEpoch);
     }

@@ -239,7 +239,6 @@ final class FrameReader {
                             id,
                             leaderEpoch,
                             numbers[Reset.LOG_START_FIELD_NUMBER],
-                            numbers[Reset.REMOTE_VERSION_FIELD_NUMBER],
                             part(0),
                             part(1),
                             numbers[Reset.PURGE_OFFSET_FIELD_NUMBER],
@@ -254,7 +253,6 @@ final class FrameReader {
                                     : PushedBatches.NONE,
                             numbers[Push.HIGH_WATERMARK_FIELD_NUMBER],
                             numbers[Push.LOG_START_FIELD_NUMBER],
-                            numbers[Push.REMOTE_VERSION_FIELD_NUMBER],
                             numbers[Push.THROTTLED_FIELD_NUMBER] != 0);
             case ToFollower.REJECTED_FIELD_NUMBER -> new ReplicaMessage.Rejected(id, leaderEpoch);
             default -> throw noBody();

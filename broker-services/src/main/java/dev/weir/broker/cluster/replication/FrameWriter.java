@@ -193,7 +193,6 @@ final class FrameWriter {
                             + int32(Diverged.LOG_END_FIELD_NUMBER, diverged.isLogEnd() ? 1 : 0);
             case ReplicaMessage.Reset reset ->
                     int64(Reset.LOG_START_FIELD_NUMBER, reset.logStart())
-                            + int64(Reset.REMOTE_VERSION_FIELD_NUMBER, reset.remoteVersion())
                             + nested(
                                     Reset.EPOCH_HISTORY_FIELD_NUMBER,
                                     reset.epochHistory().remaining())
@@ -206,7 +205,6 @@ final class FrameWriter {
                     int64(Push.BASE_OFFSET_FIELD_NUMBER, push.baseOffset())
                             + int64(Push.HIGH_WATERMARK_FIELD_NUMBER, push.highWatermark())
                             + int64(Push.LOG_START_FIELD_NUMBER, push.logStart())
-                            + int64(Push.REMOTE_VERSION_FIELD_NUMBER, push.remoteVersion())
                             + int32(Push.THROTTLED_FIELD_NUMBER, push.isThrottled() ? 1 : 0)
                             + nested(Push.BATCHES_FIELD_NUMBER, push.batches().sizeBytes());
             case ReplicaMessage.Rejected _ -> 0;
@@ -253,7 +251,6 @@ final class FrameWriter {
             }
             case ReplicaMessage.Reset reset -> {
                 out.writeInt64(Reset.LOG_START_FIELD_NUMBER, reset.logStart());
-                out.writeInt64(Reset.REMOTE_VERSION_FIELD_NUMBER, reset.remoteVersion());
                 bytes(out, target, Reset.EPOCH_HISTORY_FIELD_NUMBER, reset.epochHistory());
                 bytes(out, target, Reset.PRODUCER_STATES_FIELD_NUMBER, reset.producerStates());
                 out.writeInt64(Reset.PURGE_OFFSET_FIELD_NUMBER, reset.purgeOffset());
@@ -263,7 +260,6 @@ final class FrameWriter {
                 out.writeInt64(Push.BASE_OFFSET_FIELD_NUMBER, push.baseOffset());
                 out.writeInt64(Push.HIGH_WATERMARK_FIELD_NUMBER, push.highWatermark());
                 out.writeInt64(Push.LOG_START_FIELD_NUMBER, push.logStart());
-                out.writeInt64(Push.REMOTE_VERSION_FIELD_NUMBER, push.remoteVersion());
                 out.writeBool(Push.THROTTLED_FIELD_NUMBER, push.isThrottled());
                 bytes(out, target, Push.BATCHES_FIELD_NUMBER, push.batches().buffer());
             }

@@ -6,6 +6,9 @@ import dev.weir.common.TopicIdPartition;
 /// The part of a node's uploads that its replicas and remote reads use. Thread-safe; never blocks.
 public interface RemoteLogLeaders {
 
+    /// See [dev.weir.replica.RemoteReader#isHeldByRecovery].
+    boolean isHeldByRecovery(TopicIdPartition id);
+
     /// See [dev.weir.replica.RemoteReader#isStartOffsetKnown].
     boolean isStartOffsetKnown(TopicIdPartition id, int leaderEpoch);
 

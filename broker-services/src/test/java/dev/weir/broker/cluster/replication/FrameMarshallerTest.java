@@ -83,8 +83,7 @@ class FrameMarshallerTest {
         var pushes =
                 List.<ReplicaMessage>of(
                         TestReplicaMessages.push(12, PushedBatches.NONE),
-                        new ReplicaMessage.Push(
-                                SESSION, 2, 12, PushedBatches.NONE, 14, 15, 16, true));
+                        new ReplicaMessage.Push(SESSION, 2, 12, PushedBatches.NONE, 14, 15, true));
 
         // The generated classes omit zero values, as a node without the throttle omits the fields.
         var request = ReplicateRequest.parseFrom(written(FROM_FOLLOWER, acks));
@@ -105,6 +104,23 @@ class FrameMarshallerTest {
                                 .messages())
                 .extracting(PartitionMessage::message)
                 .isEqualTo(pushes);
+    }
+
+    @Test
+    void ignoresTheRemoteVersionThatEarlierLeadersSend() throws IOException {
+        var empty = ByteBuffer.allocate(0);
+        var messages =
+                List.<ReplicaMessage>of(
+                        TestReplicaMessages.push(12, PushedBatches.NONE),
+                        new ReplicaMessage.Reset(SESSION, 2, 6, empty, empty));
+        var response = ReplicateResponse.parseFrom(written(FROM_LEADER, messages)).toBuilder();
+        response.getMessagesBuilder(0).getPushBuilder().setRemoteVersion(7);
+        response.getMessagesBuilder(1).getResetBuilder().setRemoteVersion(7);
+
+        var frame =
+                new FrameReader(response.build().toByteArray(), FrameReader.Origin.LEADER).read();
+
+        assertThat(frame.messages()).extracting(PartitionMessage::message).isEqualTo(messages);
     }
 
     @Test
@@ -153,7 +169,6 @@ class FrameMarshallerTest {
                                 SESSION,
                                 2,
                                 6,
-                                7,
                                 ByteBuffer.allocate(3),
                                 ByteBuffer.allocate(0),
                                 8,
@@ -354,7 +369,6 @@ class FrameMarshallerTest {
                                 SESSION,
                                 2,
                                 6,
-                                0,
                                 ByteBuffer.allocate(3),
                                 ByteBuffer.allocate(2),
                                 9,

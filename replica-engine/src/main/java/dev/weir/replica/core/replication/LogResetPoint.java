@@ -7,9 +7,7 @@ import java.nio.ByteBuffer;
 /// whose log does not overlap its own. The follower discards its log and restarts from this state.
 ///
 /// @param logStart the leader's log start offset
-/// @param remoteVersion the [dev.weir.log.PartitionLog#remoteVersion] of `logStart`
 /// @param epochHistory the encoded history of exactly those leader epochs that start below
 ///   `logStart`
 /// @param producerStates the encoded producer state as of `logStart`
-public record LogResetPoint(
-        long logStart, long remoteVersion, ByteBuffer epochHistory, ByteBuffer producerStates) {}
+public record LogResetPoint(long logStart, ByteBuffer epochHistory, ByteBuffer producerStates) {}

@@ -217,7 +217,6 @@ public sealed interface ReplicaMessage {
     /// and then open a new session. The reset must be durable before the follower reports any
     /// offset. Valid only as the first response in a session.
     ///
-    /// @param remoteVersion as in [Push]
     /// @param epochHistory the encoded leader epochs below `logStart`
     /// @param producerStates the encoded producer state as of `logStart`
     /// @param purgeOffset the purge offset of the leader's log, which the new log adopts
@@ -227,21 +226,20 @@ public sealed interface ReplicaMessage {
             ReplicationSessionId session,
             int leaderEpoch,
             long logStart,
-            long remoteVersion,
             ByteBuffer epochHistory,
             ByteBuffer producerStates,
             long purgeOffset,
             boolean isRecopy)
             implements ToFollower {
 
-        /// Creates the reset of an untiered leader that has removed no tombstone.
+        /// Creates the reset of a leader that has removed no tombstone.
         public Reset(
                 ReplicationSessionId session,
                 int leaderEpoch,
                 long logStart,
                 ByteBuffer epochHistory,
                 ByteBuffer producerStates) {
-            this(session, leaderEpoch, logStart, 0, epochHistory, producerStates, 0, false);
+            this(session, leaderEpoch, logStart, epochHistory, producerStates, 0, false);
         }
     }
 
@@ -250,8 +248,6 @@ public sealed interface ReplicaMessage {
     /// @param baseOffset the follower's log end offset as the leader expects it
     /// @param highWatermark the leader's high watermark; never decreases
     /// @param logStart the leader's log start offset; never decreases
-    /// @param remoteVersion the [dev.weir.log.PartitionLog#remoteVersion] of `logStart`. The
-    ///   follower's own metadata may not have that version yet
     /// @param isThrottled whether the batches count toward the follower's [credit][Ack#creditBytes]
     record Push(
             ReplicationSessionId session,
@@ -260,10 +256,9 @@ public sealed interface ReplicaMessage {
             PushedBatches batches,
             long highWatermark,
             long logStart,
-            long remoteVersion,
             boolean isThrottled)
             implements ToFollower {
-        /// Creates a push of an untiered log that is not throttled.
+        /// Creates a push that is not throttled.
         public Push(
                 ReplicationSessionId session,
                 int leaderEpoch,
@@ -271,7 +266,7 @@ public sealed interface ReplicaMessage {
                 PushedBatches batches,
                 long highWatermark,
                 long logStart) {
-            this(session, leaderEpoch, baseOffset, batches, highWatermark, logStart, 0, false);
+            this(session, leaderEpoch, baseOffset, batches, highWatermark, logStart, false);
         }
     }
 

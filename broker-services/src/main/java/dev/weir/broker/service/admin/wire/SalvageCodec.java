@@ -58,7 +58,6 @@ public final class SalvageCodec {
                     ScannedLog.newBuilder()
                             .setDirectory(log.directory())
                             .setStartOffset(log.startOffset())
-                            .setRemoteVersion(log.remoteVersion())
                             .setKnownEndOffset(log.knownEndOffset())
                             .setEpochHistory(ByteString.copyFrom(log.epochs().encode()))
                             .addAllIntact(log.intact().stream().map(SalvageCodec::range).toList()));
@@ -76,7 +75,6 @@ public final class SalvageCodec {
         return new IntactOffsetsSummary(
                 log.getDirectory(),
                 log.getStartOffset(),
-                log.getRemoteVersion(),
                 log.getKnownEndOffset(),
                 LeaderEpochHistory.decode(log.getEpochHistory().asReadOnlyByteBuffer()),
                 log.getIntactList().stream().map(SalvageCodec::range).toList());
@@ -89,7 +87,6 @@ public final class SalvageCodec {
                         .setLeaderEpoch(leaderEpoch)
                         .setNodeId(plan.nodeId())
                         .setStartOffset(plan.startOffset())
-                        .setRemoteVersion(plan.remoteVersion())
                         .setEndOffset(plan.endOffset())
                         .setEpochHistory(ByteString.copyFrom(plan.epochs().encode()));
         for (var piece : plan.sourceRanges()) {
@@ -106,7 +103,6 @@ public final class SalvageCodec {
         return new SalvagePlan(
                 request.getNodeId(),
                 request.getStartOffset(),
-                request.getRemoteVersion(),
                 request.getEndOffset(),
                 LeaderEpochHistory.decode(request.getEpochHistory().asReadOnlyByteBuffer()),
                 request.getPiecesList().stream()

@@ -58,6 +58,11 @@ public final class RemoteReadService implements RemoteReader, AutoCloseable {
     }
 
     @Override
+    public boolean isHeldByRecovery(TopicIdPartition partition) {
+        return leaders.isHeldByRecovery(partition);
+    }
+
+    @Override
     public boolean isStartOffsetKnown(TopicIdPartition partition, int leaderEpoch) {
         return leaders.isStartOffsetKnown(partition, leaderEpoch);
     }

@@ -214,7 +214,7 @@ final class LedPartition {
         if (current.status().isVerified()) {
             isStartOffsetKnown = true;
         }
-        if (!jobs.isBusy() && seen.isCurrent() && !isHeld(current, seen) && current.hasJob(facts)) {
+        if (!jobs.isBusy() && seen.isCurrent() && current.hasJob(facts)) {
             jobs.set(() -> runJob(current));
         }
         jobs.join(lane(facts));
@@ -225,8 +225,7 @@ final class LedPartition {
                         .filter(_ -> seen.isCurrent())
                         .map(next -> new RemoteLogCommit(id, leaderEpoch, version, next));
         var status = current.status();
-        boolean isWaiting =
-                !status.isVerified() || (current.isUploadDue(facts) && !isHeld(current, seen));
+        boolean isWaiting = !status.isVerified() || current.isUploadDue(facts);
         var stall =
                 progress.update(
                         version,
@@ -268,12 +267,6 @@ final class LedPartition {
                         ? OptionalLong.of(unconfirmedMs())
                         : OptionalLong.empty(),
                 facts.nowMs());
-    }
-
-    /// Returns whether the store had no manifest for uploads that the metadata has lost. The URL
-    /// may be wrong, and a new upload would make those records appear to have expired.
-    private static boolean isHeld(RemoteLogWriter writer, Observation seen) {
-        return writer.status().isVerified() && seen.replica().hasLostUploads();
     }
 
     /// A sole replica opens its log on first use, but its records must be uploaded and expire

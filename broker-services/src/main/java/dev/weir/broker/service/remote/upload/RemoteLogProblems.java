@@ -92,20 +92,6 @@ final class RemoteLogProblems {
         return Stream.of(conflict, stuck, lost, cleanup).flatMap(Optional::stream).toList();
     }
 
-    /// Returns the finding for [dev.weir.replica.Partition#hasLostUploads].
-    static NodeProblem lostUploads(String partition, int otherPartitions) {
-        return new NodeProblem(
-                HealthCode.REMOTE_LOG_CONFLICT,
-                Severity.BROKEN,
-                "%s%s has uploaded records that the metadata has lost, so their consumers wait"
-                        .formatted(
-                                partition,
-                                otherPartitions > 0 ? " (and " + otherPartitions + " more)" : ""),
-                "Check that the cluster has its former remote.storage.url, and that the topic has"
-                    + " its former retention and remote.storage.enable=true. See 'Tiered topics' in"
-                    + " docs/guides/disaster-recovery.md.");
-    }
-
     private static Optional<String> describe(
             Collection<PartitionReport> reports,
             Function<PartitionReport, Optional<String>> reason) {

@@ -3,6 +3,7 @@ package dev.weir.broker.service.remote.upload;
 
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
+import dev.weir.broker.service.remote.RecoveryHold;
 import dev.weir.broker.service.remote.RemoteLogLeaders;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.NamedThreadFactory;
@@ -11,7 +12,6 @@ import dev.weir.metadata.config.TopicTieringConfig;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.watch.ImageListener;
-import dev.weir.replica.Partition;
 import dev.weir.time.Scheduler;
 
 import org.jspecify.annotations.Nullable;
@@ -72,32 +72,12 @@ public final class RemoteLogService implements RemoteLogLeaders, ImageListener, 
     public Optional<NodeProblem> problem(HealthCode code) {
         var current = manager;
         var problems = current == null ? List.<NodeProblem>of() : current.problems();
-        return problems.stream()
-                .filter(each -> each.code() == code)
-                .findFirst()
-                .or(
-                        () ->
-                                code == HealthCode.REMOTE_LOG_CONFLICT
-                                        ? lostUploads()
-                                        : Optional.empty());
+        return problems.stream().filter(each -> each.code() == code).findFirst();
     }
 
-    /// Needs no manager, because the metadata may have lost `remote.storage.url` too.
-    private Optional<NodeProblem> lostUploads() {
-        var names =
-                node.partitions().active().stream()
-                        .filter(Partition::hasLostUploads)
-                        .flatMap(partition -> nameOf(partition.id()).stream())
-                        .sorted()
-                        .toList();
-        return names.isEmpty()
-                ? Optional.empty()
-                : Optional.of(RemoteLogProblems.lostUploads(names.getFirst(), names.size() - 1));
-    }
-
-    private Optional<String> nameOf(TopicIdPartition id) {
-        var topic = node.metadata().image().topics().topic(id.topicId());
-        return topic.map(each -> each.name() + "-" + id.partition());
+    @Override
+    public boolean isHeldByRecovery(TopicIdPartition id) {
+        return RecoveryHold.holdsReads(node.metadata().image(), id.topicId());
     }
 
     @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.remote.upload;
 
+import dev.weir.broker.service.remote.RecoveryHold;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.config.ConfigResolver;
@@ -55,7 +56,7 @@ public final class ReplicaFacts {
                         new RetentionLimit(config.localRetentionMs(), config.localRetentionBytes()),
                         RemoteStorageConfig.uploadIntervalMs(resolver.configs()),
                         tombstone == null ? 0 : tombstone.maxVersion(),
-                        RemoteStorageConfig.deleteDelayMs(resolver.configs())));
+                        RecoveryHold.deleteDelayMs(resolver.image())));
     }
 
     public static LocalLogView localLog(TierStatus status) {

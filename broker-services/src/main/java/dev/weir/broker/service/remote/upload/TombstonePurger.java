@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.remote.upload;
 
+import dev.weir.broker.service.remote.RecoveryHold;
 import dev.weir.common.limits.ResourceOwner;
-import dev.weir.metadata.config.RemoteStorageConfig;
 import dev.weir.metadata.config.TopicTieringConfig;
 import dev.weir.metadata.controller.core.ControllerCommand.RemoteLogCommand;
 import dev.weir.metadata.record.RemoteLogTombstone;
@@ -118,7 +118,7 @@ final class TombstonePurger {
     /// Uses the current metadata, so raising the delay stops a purge.
     private boolean isDue(RemoteLogTombstone tombstone) {
         var image = node.metadata().image();
-        long delayMs = RemoteStorageConfig.deleteDelayMs(image.configs());
+        long delayMs = RecoveryHold.deleteDelayMs(image);
         return !isClosed
                 && tombstone.isStarted()
                 && delayMs >= 0

@@ -153,7 +153,6 @@ class SalvageServiceTest {
                     new IntactOffsetsSummary(
                             "t-0",
                             0,
-                            0,
                             9,
                             LeaderEpochHistory.empty(),
                             List.of(new OffsetRange(3, 9)));

@@ -23,7 +23,7 @@ class SalvageCodecTest {
 
     @Test
     void scanKeepsAllFields() {
-        var log = new IntactOffsetsSummary("t-0", 3, 7, 9, EPOCHS, List.of(RANGE));
+        var log = new IntactOffsetsSummary("t-0", 3, 9, EPOCHS, List.of(RANGE));
         var scan = new ReplicaSalvage.Scan(true, List.of(log));
 
         assertThat(SalvageCodec.scan(SalvageCodec.scan(scan))).isEqualTo(scan);
@@ -32,7 +32,7 @@ class SalvageCodecTest {
     @Test
     void planKeepsAllFields() {
         var ranges = List.of(new SalvagePlan.SourceRange(RANGE, 2, "t-0"));
-        var plan = new SalvagePlan(1, 3, 7, 9, EPOCHS, ranges);
+        var plan = new SalvagePlan(1, 3, 9, EPOCHS, ranges);
         var id = new TopicIdPartition(new UUID(1, 1), 0);
 
         assertThat(SalvageCodec.plan(SalvageCodec.rebuild(id, 5, plan))).isEqualTo(plan);

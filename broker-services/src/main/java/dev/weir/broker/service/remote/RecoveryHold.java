@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.remote;
+
+import dev.weir.common.validation.TopicNameValidator;
+import dev.weir.metadata.config.RemoteStorageConfig;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.RecoveryAcknowledgement;
+
+import java.util.UUID;
+
+/// Decides what tiered storage holds back until an operator has acknowledged a quorum recovery (ADR
+/// 0066). The recovered metadata may lack uploads, a topic's tiering and even the bucket, so it
+/// proves neither that a record has expired nor that an object is garbage. Stateless.
+public final class RecoveryHold {
+
+    private RecoveryHold() {}
+
+    /// Returns whether a topic's reads below the local log start must wait. Internal topics cannot
+    /// be tiered, and their coordinators must be able to load them.
+    public static boolean holdsReads(ClusterImage image, UUID topicId) {
+        return isActive(image)
+                && image.topics()
+                        .topic(topicId)
+                        .filter(topic -> !TopicNameValidator.isInternal(topic.name()))
+                        .isPresent();
+    }
+
+    /// Returns the `remote.log.delete.delay.ms` in effect, which is -1 while no object may be
+    /// deleted.
+    public static long deleteDelayMs(ClusterImage image) {
+        return isActive(image) ? -1 : RemoteStorageConfig.deleteDelayMs(image.configs());
+    }
+
+    private static boolean isActive(ClusterImage image) {
+        return RecoveryAcknowledgement.pendingEpoch(image).isPresent();
+    }
+}
