@@ -137,13 +137,16 @@ class PurgeOffsetTest {
     }
 
     @Test
-    void checkpointOfAnEarlierVersionCountsItsWholeCompactedRange() {
-        fill();
-        var onePassAndNoSwap = ByteBuffer.allocate(24).putInt(1).putLong(40).putLong(1).putInt(0);
+    void checkpointWithoutPurgeOffsetCountsAsLost() {
+        replicate(0, 9, 10);
+        var onePassAndNoSwap = ByteBuffer.allocate(24).putInt(1).putLong(5).putLong(1).putInt(0);
         new CheckpointFile(disk, fixture.partitionPath(), "compaction", "CMPT", 1)
                 .write(onePassAndNoSwap.array());
 
-        assertThat(afterPowerLoss().purgeOffset()).isEqualTo(40);
+        var log = afterPowerLoss();
+        log.inferLostCompactionState(11);
+
+        assertThat(log.purgeOffset()).isEqualTo(9);
     }
 
     private void replicate(long... offsets) {
@@ -152,44 +155,11 @@ class PurgeOffsetTest {
     }
 
     @Test
-    void copyFromAnEarlierVersionCountsGapsAsRemovedTombstones() {
-        keyed.log.inferPurgeOffset(0);
-        replicate(0, 1);
-        assertThat(keyed.log.purgeOffset()).isZero();
-
-        keyed.log.appendReplicated(RecoveryFixture.batch(9, 1), 20, 0);
-        assertThat(keyed.log.canJournalFlush()).isFalse();
-        replicate(10);
-        assertThat(afterPowerLoss().purgeOffset()).isEqualTo(9);
-
-        var batch = LogFixture.copy(LogFixture.batch("value", 3));
-        RecordBatch.stamp(batch, 0, 11, 1);
-        var withGap = RecordBatchFilter.filter(RecordBatch.at(batch, 0), index -> index != 1);
-        keyed.log.appendReplicated(withGap, 0);
-        replicate(14);
-        assertThat(afterPowerLoss().purgeOffset()).isEqualTo(14);
-
-        keyed.log.resetTo(0, LeaderEpochHistory.empty(), new ProducerStates(10, 0), 7);
-        assertThat(keyed.log.purgeOffset()).isEqualTo(7);
-    }
-
-    @Test
-    void copyThatAnEarlierVersionMadeCountsGapsAsRemovedTombstones() {
-        replicate(0, 9);
-        replicate(LongStream.range(10, 100).toArray());
-        assertThat(keyed.log.purgeOffset()).isZero();
-
-        keyed.log.inferPurgeOffset(100);
-
-        assertThat(afterPowerLoss().purgeOffset()).isEqualTo(9);
-    }
-
-    @Test
     void gapsThatTheLogsOwnCompactionLeftDoNotRaiseThePurgeOffset() {
         fill();
         assertThat(keyed.compact(10_000)).isPositive();
 
-        keyed.log.inferPurgeOffset(100);
+        keyed.log.inferLostCompactionState(100);
 
         assertThat(keyed.log.purgeOffset()).isZero();
     }
@@ -276,14 +246,21 @@ class PurgeOffsetTest {
     @Test
     void inferenceSucceedsOnAFullDisk() {
         replicate(0, 9, 10);
-        disk.limitTo(0);
+        disk.delete(fixture.partitionPath().resolve("compaction"));
+        disk.syncDirectory(fixture.partitionPath());
+        var full = disk.crashed(CrashPolicy.none());
+        var reopened = new CompactedLogFixture(fixture.on(full).open());
+        full.limitTo(0);
 
-        keyed.log.inferPurgeOffset(11);
+        reopened.log.inferLostCompactionState(11);
 
-        assertThat(keyed.log.purgeOffset()).isEqualTo(9);
-        disk.limitTo(Long.MAX_VALUE);
-        replicate(11);
-        assertThat(afterPowerLoss().purgeOffset()).isEqualTo(9);
+        assertThat(reopened.log.purgeOffset()).isEqualTo(9);
+        full.limitTo(Long.MAX_VALUE);
+        reopened.log.appendReplicated(RecoveryFixture.batch(11, 1), 0);
+        reopened.flush();
+        var restarted =
+                new CompactedLogFixture(fixture.on(full.crashed(CrashPolicy.none())).open());
+        assertThat(restarted.log.purgeOffset()).isEqualTo(9);
     }
 
     @Test

@@ -65,6 +65,8 @@ public final class CompactionCheckpoint {
         this.disk = files.context().disk();
         this.file = file(files);
         var stored = files.exists() ? read(file) : Optional.<CompactionState>empty();
+        // Without a purge offset, the file counts as lost, so that the offset is inferred.
+        stored = stored.filter(found -> found.purgeOffset() != CompactionState.NO_PURGE_OFFSET);
         this.isStored = stored.isPresent();
         this.state = stored.orElse(CompactionState.NONE).truncatedTo(endOffset);
         this.copiedGap = state.copiedGap();

@@ -16,8 +16,8 @@ import java.util.Optional;
 /// | 4 | number of segments in the pending swap, or 0; if there is a swap: |
 /// | 8 | nonce in the names of the replacement files |
 /// | 8 | base offset of each replaced segment, ascending |
-/// | 8 | purge offset, with or without a swap; earlier versions ignore it and do not write it |
-/// | 8, 4 | high watermark and reconciled epoch of the last copied gap; likewise |
+/// | 8 | purge offset, with or without a swap; absent or -1 if it is unknown |
+/// | 8, 4 | high watermark and reconciled epoch of the last copied gap; may be absent |
 ///
 /// @param passes the completed passes, by ascending end offset; at the time of a pass, each key had
 ///   only one record below its end offset
@@ -29,6 +29,9 @@ public record CompactionState(
 
     /// Beyond this number, passes are dropped, which only delays the removal of tombstones.
     private static final int MAX_PASSES = 64;
+
+    /// The purge offset of a file that was written before logs had one.
+    static final long NO_PURGE_OFFSET = -1;
 
     static final CompactionState NONE =
             new CompactionState(List.of(), Optional.empty(), 0, CopiedGap.NONE);
@@ -132,11 +135,7 @@ public record CompactionState(
             passes.add(new Pass(bytes.getLong(), bytes.getLong()));
         }
         var swap = decodeSwap(bytes);
-        // An earlier version may have removed any tombstone in the range that it has compacted.
-        long purgeOffset =
-                bytes.hasRemaining()
-                        ? bytes.getLong()
-                        : passes.stream().mapToLong(Pass::endOffset).max().orElse(0);
+        long purgeOffset = bytes.hasRemaining() ? bytes.getLong() : NO_PURGE_OFFSET;
         var copiedGap =
                 bytes.hasRemaining()
                         ? new CopiedGap(bytes.getLong(), bytes.getInt())
