@@ -6,7 +6,10 @@
     </encoder>
   </appender>
   <!-- The tests inject disk failures, so the resulting log messages are expected. -->
-  <logger name="dev.weir.log.LogDirectory" level="OFF"/>
+  <logger name="dev.weir.log.DirectoryFailureReporter" level="OFF"/>
+  <logger name="dev.weir.log.DirectoryRemover" level="OFF"/>
+  <logger name="dev.weir.log.JournalRecovery" level="OFF"/>
+  <logger name="dev.weir.log.VerificationState" level="OFF"/>
   <root level="WARN">
     <appender-ref ref="console"/>
   </root>

@@ -47,6 +47,7 @@ final class LogCleanupPlanner {
     private static final long RESERVE_BACKOFF_MS = 10_000;
 
     private final SegmentedLog log;
+    private final ProducerStateManager producerState;
     private final LogStartState start;
     private final LogWritabilityState lifecycle;
     private final PartitionFiles files;
@@ -82,12 +83,14 @@ final class LogCleanupPlanner {
 
     LogCleanupPlanner(
             SegmentedLog log,
+            ProducerStateManager producerState,
             LogStartState start,
             LogWritabilityState lifecycle,
             PartitionFiles files,
             LogScrubber scrubber,
             long maxOffsetMapBytes) {
         this.log = log;
+        this.producerState = producerState;
         this.start = start;
         this.lifecycle = lifecycle;
         this.files = files;
@@ -281,9 +284,9 @@ final class LogCleanupPlanner {
                                 log.mergedSegmentBytes(),
                                 config.indexIntervalBytes(),
                                 tombstoneRetentionMs,
-                                log.producers().lastOffsets(),
-                                log.producers().hasTransactions()
-                                        ? Optional.of(log.aborted())
+                                producerState.states().lastOffsets(),
+                                producerState.states().hasTransactions()
+                                        ? Optional.of(producerState.aborted())
                                         : Optional.empty(),
                                 uncertainAborts,
                                 usesReserve()
@@ -308,7 +311,7 @@ final class LogCleanupPlanner {
         if (!config.isEnabled() || !mayBegin) {
             return List.of();
         }
-        var producers = log.producers();
+        var producers = producerState.states();
         if (producers.abortedStartOffset() > start.checkpointedOffset()) {
             // Aborted records below the log start would count as committed, and a crash could still
             // bring them back.
@@ -461,7 +464,7 @@ final class LogCleanupPlanner {
                 if (isPurgingTombstones) {
                     blockingBatchOffset = run.blockingBatchOffset().orElse(-1);
                 }
-                log.onCompacted(compactionFile.state().cleanedEndOffset());
+                producerState.onCompacted(compactionFile.state().cleanedEndOffset());
             }
             updateBackoff(run);
             if (failure != null && !lifecycle.isClosed() && !leavesLogUsable(failure)) {

@@ -3,6 +3,7 @@ package dev.weir.log;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.compaction.CompactionBacklog;
+import dev.weir.log.compaction.CompactionStateInference;
 import dev.weir.log.compaction.CompactionTask;
 import dev.weir.log.compaction.CopiedGap;
 import dev.weir.log.compaction.UncertainAborts;
@@ -50,10 +51,11 @@ import java.util.function.IntConsumer;
 /// succeed. Any other [LogException] from an append fails the log permanently: it remains readable,
 /// but accepts no more appends or flushes.
 ///
-/// This class is a facade over four classes that each own part of the state. [SegmentedLog] owns
-/// the segment list, the end offsets, the epochs and the producer state, and lists the calls that
-/// change them. [LogStartState] owns the start offset, [LogWritabilityState] tracks whether the log
-/// accepts changes, and [LogCleanupPlanner] decides on deletion and compaction.
+/// This class is a facade over five classes that each own part of the state. [SegmentedLog] owns
+/// the segment list, the end offsets and the epochs, and lists the calls that change them.
+/// [ProducerStateManager] owns the producer state, and [LogStartState] the start offset.
+/// [LogWritabilityState] tracks whether the log accepts changes, and [LogCleanupPlanner] decides on
+/// deletion and compaction.
 public final class PartitionLog implements AutoCloseable {
 
     private final RecoveryReport recoveryReport;
@@ -62,6 +64,7 @@ public final class PartitionLog implements AutoCloseable {
     private final Path path;
     private final LogWritabilityState lifecycle;
     private final LogStartState startState;
+    private final ProducerStateManager producerState;
     private final SegmentedLog log;
     private final LogCleanupPlanner cleaner;
     private final LogReader reader;
@@ -84,11 +87,21 @@ public final class PartitionLog implements AutoCloseable {
         this.startState =
                 new LogStartState(
                         lifecycle, opening.outcome().logStartOffset(), opening.startProducers());
-        this.log = new SegmentedLog(directory, partition, opening, config, lifecycle, startState);
-        this.scrub = new LogScrubber(files, log::segments, log::aborted);
+        this.producerState = new ProducerStateManager(files, startState, opening.producers());
+        this.log =
+                new SegmentedLog(
+                        directory,
+                        partition,
+                        opening,
+                        config,
+                        lifecycle,
+                        startState,
+                        producerState);
+        this.scrub = new LogScrubber(files, log::segments, producerState::aborted);
         this.cleaner =
                 new LogCleanupPlanner(
                         log,
+                        producerState,
                         startState,
                         lifecycle,
                         files,
@@ -124,7 +137,7 @@ public final class PartitionLog implements AutoCloseable {
         var log = new PartitionLog(directory, partition, opening, config);
         try {
             log.checkpointedEpoch = opening.files().readCheckpointedEpoch();
-            directory.lowerRecoveryPoint(partition, log.logEndOffset());
+            directory.recoveryPoints().lower(partition, log.logEndOffset());
             directory.onLogOpened(log);
             return log;
         } catch (RuntimeException e) {
@@ -260,7 +273,9 @@ public final class PartitionLog implements AutoCloseable {
     /// @param nowMs the wall-clock time, in milliseconds since the Unix epoch
     public SequenceCheck checkSequence(
             long producerId, short producerEpoch, int baseSequence, int recordCount, long nowMs) {
-        return log.producers().check(producerId, producerEpoch, baseSequence, recordCount, nowMs);
+        return producerState
+                .states()
+                .check(producerId, producerEpoch, baseSequence, recordCount, nowMs);
     }
 
     /// Charges the producer state to a node's budget until the log is closed. Evicts producers of
@@ -268,7 +283,7 @@ public final class PartitionLog implements AutoCloseable {
     ///
     /// @param nowMs the wall-clock time
     public void limitProducers(ProducerStateBudget budget, long nowMs) {
-        log.limitProducers(budget, nowMs);
+        producerState.limit(budget, nowMs);
     }
 
     /// Evicts idle producers of this or other logs if the node's budget is nearly used up. Every
@@ -276,7 +291,7 @@ public final class PartitionLog implements AutoCloseable {
     ///
     /// @param nowMs the wall-clock time
     public void evictProducers(long nowMs) {
-        log.evictProducers(nowMs);
+        producerState.evict(nowMs);
     }
 
     /// Returns whether the node's budget allows the leader to append a producer's batch; see
@@ -285,7 +300,7 @@ public final class PartitionLog implements AutoCloseable {
     /// @param nowMs the wall-clock time
     public boolean admitProducer(
             ProducerOwner writer, long producerId, boolean isTransactional, long nowMs) {
-        return log.admitProducer(writer, producerId, isTransactional, nowMs);
+        return producerState.admit(writer, producerId, isTransactional, nowMs);
     }
 
     /// Returns the first offset that can be read. Thread-safe.
@@ -364,7 +379,7 @@ public final class PartitionLog implements AutoCloseable {
 
     /// Returns the producer state at the log end. The caller must not modify it.
     public ProducerStates producers() {
-        return log.producers();
+        return producerState.states();
     }
 
     /// Returns the last stable offset: the high watermark, or the first offset of the earliest
@@ -374,7 +389,7 @@ public final class PartitionLog implements AutoCloseable {
     /// @param highWatermark the replica's actual high watermark, because the log forgets where the
     ///   transactions that ended below it began
     public long lastStableOffset(long highWatermark) {
-        var producers = log.producers();
+        var producers = producerState.states();
         if (!producers.hasTransactions()) {
             return highWatermark;
         }
@@ -389,19 +404,19 @@ public final class PartitionLog implements AutoCloseable {
     /// To filter a read, get the index first: retention and compaction drop entries once their
     /// batches are gone, but a slice that was read earlier still contains those batches.
     public AbortedIndex abortedIndex() {
-        return log.aborted();
+        return producerState.aborted();
     }
 
     /// Puts the result of [LogScrubber#rebuildAbortedIndex] into use. Performs no I/O; the new
     /// chunks stay on the heap until the next producer snapshot is written.
     public void installRebuiltAbortedIndex() {
-        log.installRebuiltChunks();
+        producerState.installRebuiltChunks();
     }
 
     /// Returns the producer state at the log start offset, encoded by
     /// [ProducerStates#encodeForFollower].
     public byte[] producersAtStart() {
-        return startState.producers().encodeForFollower(log.producers());
+        return startState.producers().encodeForFollower(producerState.states());
     }
 
     /// Returns whether a flush that begins now can go to [LogDirectory#journalFlush].
@@ -459,7 +474,9 @@ public final class PartitionLog implements AutoCloseable {
                         scope.deletedEndOffset(),
                         cleaner.expiredEndWithoutTimestamps(scope, nowMs));
         long stableOffset =
-                keepsOpenTransactions ? log.producers().stableOffset(limitOffset) : limitOffset;
+                keepsOpenTransactions
+                        ? producerState.states().stableOffset(limitOffset)
+                        : limitOffset;
         return Math.max(
                 startState.offset(),
                 cleaner.policy(scope)
@@ -481,7 +498,7 @@ public final class PartitionLog implements AutoCloseable {
                 cleaner.policy(scope)
                         .startOffset(
                                 segments(), scope.deletedEndOffset(), scope.limitOffset(), nowMs);
-        return expiredEnd > startState.offset() || log.producers().hasDropped()
+        return expiredEnd > startState.offset() || producerState.states().hasDropped()
                 ? nowMs
                 : Math.min(cleaner.nextDeletionMs(scope, nowMs), cleaner.nextCompactionMs(nowMs));
     }
@@ -492,7 +509,7 @@ public final class PartitionLog implements AutoCloseable {
     /// @param offset at most the log end offset; has no effect if it is at or below the log start
     ///   offset
     public void advanceLogStart(long offset) {
-        startState.advanceTo(offset, log.endOffset(), log.producers());
+        startState.advanceTo(offset, log.endOffset(), producerState.states());
     }
 
     /// Returns a task that persists the log start offset, so that it survives a restart and the
@@ -509,7 +526,7 @@ public final class PartitionLog implements AutoCloseable {
     /// @return the checkpointed log start offset
     public long complete(LogStartCheckpoint checkpoint) {
         long checkpointed = startState.completeCheckpoint(checkpoint);
-        log.onLogStartCheckpointed(checkpointed);
+        producerState.onLogStartCheckpointed(checkpointed);
         return checkpointed;
     }
 
@@ -739,20 +756,6 @@ public final class PartitionLog implements AutoCloseable {
         log.compactionFile().setCopiedHighWatermark(logEndOffset());
     }
 
-    /// Treats every gap in the offsets that this log did not create itself as a removed tombstone.
-    /// Call it after opening a log that may have been, or may yet be, copied from or by a version
-    /// without purge offsets. It raises [#purgeOffset] above the gaps that the log has, and above
-    /// those that it replicates until it is closed; the next flush makes the latter durable. Blocks
-    /// on disk I/O.
-    ///
-    /// Compaction removes only committed records, so the offset rises to none that an in-sync
-    /// replica has not reached.
-    ///
-    /// @param highWatermark the last one known on this node
-    public void inferPurgeOffset(long highWatermark) {
-        log.inferPurgeOffset(highWatermark);
-    }
-
     /// Replaces the values that a compacted log may have lost with upper bounds. Call it after
     /// opening the log. Blocks on disk I/O.
     ///
@@ -762,14 +765,15 @@ public final class PartitionLog implements AutoCloseable {
     ///
     /// @param highWatermark the last one known on this node, or 0 if none is known
     public void inferLostCompactionState(long highWatermark) {
-        log.inferLostCompactionState(recoveryReport.recoveryPoint(), highWatermark);
+        log.compactionInference()
+                .ifPresent(it -> it.inferLostState(recoveryReport.recoveryPoint(), highWatermark));
     }
 
     /// Raises [#purgeOffset] above the log end offset if compaction may have removed records from
     /// this log or from one that it was copied from, so that a leader resets the log. Durable on
     /// return; blocks on disk I/O.
     public void requireRecopyIfCompacted() {
-        log.requireRecopyIfCompacted();
+        log.compactionInference().ifPresent(CompactionStateInference::requireRecopyIfCompacted);
     }
 
     /// Returns whether a truncation or reset ran out of disk space or file descriptors and must be
@@ -850,7 +854,7 @@ public final class PartitionLog implements AutoCloseable {
                 all.filter(it -> it.sizeBytes() > 0 && it.isFileLost() && it.tryRetain()).toList();
         var _ = lifecycle.fail(new LogException.MissingFileException(path));
         close();
-        return () -> log.restore(lost);
+        return log.restorerOf(lost);
     }
 
     /// Rejects a log that has just been opened if it ends below an offset that it is known to have
@@ -862,7 +866,7 @@ public final class PartitionLog implements AutoCloseable {
         long endOffset = logEndOffset();
         if (endOffset < offset) {
             close();
-            directory.raiseRecoveryPoint(partition, offset);
+            directory.recoveryPoints().raise(partition, offset);
             throw LogException.CorruptLogException.missingSegment(path, endOffset, offset);
         }
     }
@@ -873,7 +877,10 @@ public final class PartitionLog implements AutoCloseable {
     ///
     /// @throws LogException.CorruptLogException which names the batch
     public void requireVerifiedProducerState() {
-        log.requireVerifiedProducerState();
+        var corruption = producerState.unverifiedBatch();
+        if (corruption.isPresent()) {
+            throw lifecycle.fail(corruption.get());
+        }
     }
 
     /// Returns the error that failed the log permanently, if any. Thread-safe.
@@ -901,7 +908,7 @@ public final class PartitionLog implements AutoCloseable {
         } finally {
             log.tryStoreJournaledEpochs();
             closeWithoutFlush();
-            directory.onLogClosed(this);
+            directory.recoveryPoints().onLogClosed(this);
         }
     }
 

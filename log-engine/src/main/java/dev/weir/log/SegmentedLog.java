@@ -4,20 +4,18 @@ package dev.weir.log;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogWritabilityState.PendingOperation;
 import dev.weir.log.compaction.CompactionCheckpoint;
+import dev.weir.log.compaction.CompactionStateInference;
 import dev.weir.log.compaction.CompactionTask;
 import dev.weir.log.compaction.CopiedGap;
 import dev.weir.log.compaction.OffsetGaps;
 import dev.weir.log.disk.WritePriority;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.error.LogException;
-import dev.weir.log.producer.AbortedIndex;
 import dev.weir.log.producer.ProducerOwner;
-import dev.weir.log.producer.ProducerStateBudget;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.recovery.LogMetadataFileWriter;
 import dev.weir.log.recovery.SegmentRecoveryPolicy;
 import dev.weir.log.recovery.SegmentRepair;
-import dev.weir.log.salvage.DeletedSegmentRestorer;
 import dev.weir.log.segment.BatchLengthRepair;
 import dev.weir.log.segment.BufferedBatchReader;
 import dev.weir.log.segment.LogSegment;
@@ -25,18 +23,16 @@ import dev.weir.log.segment.PartitionFiles;
 import dev.weir.log.segment.SegmentList;
 import dev.weir.log.segment.SegmentReader;
 import dev.weir.record.RecordBatch;
-import dev.weir.record.RecordBatchFormat;
 import dev.weir.record.RecordBatches;
 
 import org.jspecify.annotations.Nullable;
 
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
 /// Appends to, flushes and truncates the segments of one partition. It owns the segment list, the
-/// end offsets, and the leader epochs and producer state at the log end.
+/// end offsets and the leader epochs, and reports each change to the [ProducerStateManager].
 ///
 /// These are all the calls that change the segment list, an offset, or the producer snapshots that
 /// wait for a flush:
@@ -70,8 +66,7 @@ final class SegmentedLog {
     private final LogMetadataFileWriter stateFiles;
     private final ActiveSegmentFactory segmentFactory;
     private final CompactionCheckpoint compactionFile;
-    private final RecentProducerStates recentProducers = new RecentProducerStates();
-    private final ProducerStateAccounting accounting;
+    private final ProducerStateManager producerState;
 
     /// Whether the directory's volume was open before the active segment was created.
     private boolean isCoveredByVolume;
@@ -81,15 +76,7 @@ final class SegmentedLog {
     private volatile long durableEndOffset;
     private volatile LeaderEpochHistory epochs;
 
-    private volatile AbortedIndex aborted;
     private volatile LogConfig config;
-
-    /// Volatile because a truncation replaces it, and may do so on another thread than the one that
-    /// asks for the last stable offset.
-    private volatile ProducerStates producers;
-
-    /// The corruption because of which the producer state may be wrong.
-    private Optional<LogException> unverifiedBatch;
 
     /// The wall-clock time of the last attempt to append, or else of opening the log.
     private volatile long lastAppendMs;
@@ -103,17 +90,8 @@ final class SegmentedLog {
     /// offset rises.
     private volatile @Nullable LogSegment journaledSegment;
 
-    /// The producer snapshots that no completed flush has written yet. The list is immutable.
-    private List<LogMetadataFileWriter.ProducerSnapshot> pendingSnapshots = List.of();
-
-    /// The bytes appended since the last producer snapshot, or since the log was opened.
-    private long bytesSinceSnapshot;
-
     /// The number of segments that this log has added to the directory's [SegmentCountLimit].
     private int countedSegments;
-
-    /// Whether the gaps in replicated batches raise the purge offset.
-    private boolean isPurgeOffsetInferred;
 
     SegmentedLog(
             LogDirectory directory,
@@ -121,10 +99,11 @@ final class SegmentedLog {
             RecoveredLog opening,
             LogConfig config,
             LogWritabilityState lifecycle,
-            LogStartState start) {
+            LogStartState start,
+            ProducerStateManager producerState) {
         var outcome = opening.outcome();
         this.directory = directory;
-        this.isCoveredByVolume = directory.supportsGroupFlush();
+        this.isCoveredByVolume = directory.groupFlusher().isAvailable();
         this.partition = partition;
         this.files = opening.files();
         this.lifecycle = lifecycle;
@@ -135,12 +114,10 @@ final class SegmentedLog {
         this.durableEndOffset = outcome.logEndOffset();
         this.epochs = outcome.epochs();
 
-        this.producers = opening.producers().states();
-        this.unverifiedBatch = opening.producers().unverified();
-        this.accounting = new ProducerStateAccounting(start, recentProducers);
-        this.aborted = producers.aborted();
+        this.producerState = producerState;
         this.lastAppendMs = opening.nowMs();
-        this.stateFiles = new LogMetadataFileWriter(files, epochs, start::offset, this::aborted);
+        this.stateFiles =
+                new LogMetadataFileWriter(files, epochs, start::offset, producerState::aborted);
         this.segmentFactory = new ActiveSegmentFactory(files, directory.config());
         this.compactionFile = new CompactionCheckpoint(files, endOffset);
         countSegments(SegmentCountLimit.countOf(segments));
@@ -207,43 +184,6 @@ final class SegmentedLog {
         return epochs;
     }
 
-    /// Returns the producer state at the log end. The caller must not modify it.
-    ProducerStates producers() {
-        return producers;
-    }
-
-    /// See [PartitionLog#requireVerifiedProducerState].
-    void requireVerifiedProducerState() {
-        if (unverifiedBatch.isPresent()) {
-            throw lifecycle.fail(unverifiedBatch.get());
-        }
-    }
-
-    void limitProducers(ProducerStateBudget budget, long nowMs) {
-        accounting.begin(budget, producers, nowMs);
-    }
-
-    boolean admitProducer(
-            ProducerOwner writer, long producerId, boolean isTransactional, long nowMs) {
-        return accounting.admit(producers, writer, producerId, isTransactional, nowMs);
-    }
-
-    void evictProducers(long nowMs) {
-        producers.expireDropped(nowMs);
-        accounting.evict(nowMs);
-    }
-
-    private void replaceProducers(ProducerStates replacement) {
-        producers.detach();
-        producers = replacement;
-        aborted = replacement.aborted();
-    }
-
-    /// Returns the aborted transactions whose markers are below the end offset. Thread-safe.
-    AbortedIndex aborted() {
-        return aborted;
-    }
-
     LogConfig config() {
         return config;
     }
@@ -256,68 +196,13 @@ final class SegmentedLog {
         return compactionFile;
     }
 
-    /// See [PartitionLog#inferPurgeOffset].
-    void inferPurgeOffset(long highWatermark) {
-        isPurgeOffsetInferred = true;
-        if (config.compaction().isEnabled()) {
-            raisePurgeOffsetAboveGaps(highWatermark);
-            storeInferredOffsets();
-        }
-    }
-
-    /// See [PartitionLog#inferLostCompactionState].
-    void inferLostCompactionState(long recoveryPoint, long highWatermark) {
-        if (!config.compaction().isEnabled()) {
-            return;
-        }
-        if (compactionFile.isStored()) {
-            if (hasGapsAbove(Math.max(recoveryPoint, cleanedEndOffset()))) {
-                compactionFile.onGapCopied(CopiedGap.UNKNOWN);
-            }
-        } else if (raisePurgeOffsetAboveGaps(highWatermark > 0 ? highWatermark : endOffset)) {
-            compactionFile.onGapCopied(CopiedGap.UNKNOWN);
-        }
-        storeInferredOffsets();
-    }
-
-    /// Returns the end of the range whose gaps the log's own compaction explains.
-    private long cleanedEndOffset() {
-        return Math.max(start.offset(), compactionFile.state().cleanedEndOffset());
-    }
-
-    private boolean hasGapsAbove(long offset) {
-        return OffsetGaps.endOfGaps(segments.all(), offset, endOffset, Long.MAX_VALUE) > offset;
-    }
-
-    /// Returns `false` if the log has no gap above [#cleanedEndOffset].
-    private boolean raisePurgeOffsetAboveGaps(long highWatermark) {
-        long knownEnd = cleanedEndOffset();
-        long end = OffsetGaps.endOfGaps(segments.all(), knownEnd, highWatermark);
-        if (end > knownEnd) {
-            compactionFile.raisePurgeOffset(end);
-        }
-        return end > knownEnd;
-    }
-
-    private void storeInferredOffsets() {
-        try {
-            compactionFile.storeOffsets();
-            if (!compactionFile.isStored() && OffsetGaps.isSlowToSearch(segments.all())) {
-                compactionFile.store();
-            }
-        } catch (LogException.DiskFullException _) {
-            // The log must open on a full disk. Its next flush stores a raised offset.
-        }
-    }
-
-    /// See [PartitionLog#requireRecopyIfCompacted].
-    void requireRecopyIfCompacted() {
-        if (config.compaction().isEnabled() && hasGapsAbove(start.offset())) {
-            compactionFile.raisePurgeOffset(Math.max(compactionFile.purgeOffset(), endOffset) + 1);
-            // The leader may happen to have the same purge offset.
-            compactionFile.onGapCopied(new CopiedGap(endOffset, 0));
-            compactionFile.storeOffsets();
-        }
+    /// Returns the inference for the log as it is now, or empty unless the log is compacted.
+    Optional<CompactionStateInference> compactionInference() {
+        return config.compaction().isEnabled()
+                ? Optional.of(
+                        new CompactionStateInference(
+                                compactionFile, segments.all(), start.offset(), endOffset))
+                : Optional.empty();
     }
 
     void updateConfig(LogConfig newConfig) {
@@ -397,7 +282,7 @@ final class SegmentedLog {
         var priority =
                 isNeeded
                         ? AppendPriorityPolicy.ofNeededFollower(
-                                buffers, config, producers, committedEndOffset)
+                                buffers, config, producerState.states(), committedEndOffset)
                         : AppendPriorityPolicy.of(buffers, config);
         var result =
                 write(
@@ -407,9 +292,6 @@ final class SegmentedLog {
                         bytes,
                         nextOffset,
                         nowMs);
-        if (isPurgeOffsetInferred) {
-            compactionFile.raisePurgeOffset(endOfGaps);
-        }
         if (config.compaction().isEnabled() && endOfGaps > 0) {
             compactionFile.onGapAppended();
             // An uncommitted gap is the work of an offset-preserving writer.
@@ -459,7 +341,7 @@ final class SegmentedLog {
             }
             if (e instanceof LogException.DiskFullException full
                     && full.isFileUnchanged()
-                    && !producers.openTransactions().isEmpty()) {
+                    && !producerState.states().openTransactions().isEmpty()) {
                 // Otherwise every marker could need a new segment.
                 throw e;
             }
@@ -473,18 +355,12 @@ final class SegmentedLog {
             for (var batch : RecordBatches.in(buffers[i])) {
                 baseOffset = baseOffset < 0 ? batch.baseOffset() : baseOffset;
                 newEpochs = newEpochs.assign(batch.leaderEpoch(), batch.baseOffset());
-                ProducerStateReplay.apply(producers, batch, nowMs);
-                accounting.onBatch(producers, batch, origin, i);
+                producerState.onBatch(batch, origin, i, nowMs);
             }
         }
-        accounting.evict(nowMs);
-        bytesSinceSnapshot += bytes;
+        // Before the end offset rises, and so before the high watermark can pass a marker.
+        producerState.onAppended(bytes, nowMs);
         epochs = newEpochs;
-        if (producers.hasTransactions()) {
-            // Published before the end offset, so before the high watermark can pass a marker.
-            aborted = producers.aborted();
-            recentProducers.onAppend(producers, bytes);
-        }
         endOffset = newEndOffset;
         segmentFactory.preallocateNext(active, config);
         return new AppendResult(baseOffset, newEndOffset, bytes, rolled);
@@ -505,11 +381,11 @@ final class SegmentedLog {
                 if (last.sizeBytes() == 0) {
                     // A write to a full disk left it empty. The new segment reuses its base offset.
                     removeLastSegment();
-                } else if (isSnapshotDue()) {
-                    addPendingSnapshot();
+                } else if (producerState.isSnapshotDue(config.compaction().isEnabled())) {
+                    producerState.addPendingSnapshot(endOffset);
                 }
             }
-            isCoveredByVolume = directory.supportsGroupFlush();
+            isCoveredByVolume = directory.groupFlusher().isAvailable();
             publish(segments.with(segmentFactory.create(endOffset, config, nowMs)));
             return true;
         } catch (LogException e) {
@@ -521,28 +397,7 @@ final class SegmentedLog {
     /// next append starts a new segment.
     void sealActiveSegment() {
         segments.last().ifPresent(last -> last.seal(endOffset));
-        addPendingSnapshot();
-    }
-
-    /// Returns whether a full segment gets a producer snapshot. A large one must not outweigh the
-    /// batches whose replay it saves, but a replay cannot restore what compaction has removed.
-    private boolean isSnapshotDue() {
-        int count = producers.size();
-        return count <= ProducerStates.DEFAULT_MAX_PRODUCERS
-                || config.compaction().isEnabled()
-                || (bytesSinceSnapshot >= (long) count * RecordBatchFormat.HEADER_BYTES
-                        && pendingSnapshots.isEmpty());
-    }
-
-    /// Captures the producer state at the log end for the next flush to write. A large snapshot
-    /// replaces the pending ones, so that they do not fill the heap.
-    private void addPendingSnapshot() {
-        boolean isLarge = producers.size() > ProducerStates.DEFAULT_MAX_PRODUCERS;
-        bytesSinceSnapshot = 0;
-        var updated = new ArrayList<>(pendingSnapshots);
-        updated.removeIf(snapshot -> isLarge || snapshot.offset() == endOffset);
-        updated.add(new LogMetadataFileWriter.ProducerSnapshot(endOffset, producers));
-        pendingSnapshots = List.copyOf(updated);
+        producerState.addPendingSnapshot(endOffset);
     }
 
     // Flushing
@@ -551,7 +406,7 @@ final class SegmentedLog {
     /// An earlier segment is dirty only as long as the active one has never been flushed.
     boolean canJournalFlush() {
         return segments.last().filter(LogSegment::canJournalFlush).isPresent()
-                && pendingSnapshots.isEmpty()
+                && producerState.pendingSnapshots().isEmpty()
                 && !stateFiles.hasUnstoredAbortedChunks()
                 && !compactionFile.hasUnstoredOffsets();
     }
@@ -578,7 +433,7 @@ final class SegmentedLog {
                         parts,
                         segmentFactory.isDirectoryNew(),
                         epochs,
-                        pendingSnapshots,
+                        producerState.pendingSnapshots(),
                         canJournalFlush());
         if (scope.canJournal()) {
             stateFiles.beforeJournalFlush(epochs, durableEndOffset);
@@ -595,7 +450,7 @@ final class SegmentedLog {
                         files,
                         stateFiles,
                         compactionFile,
-                        isCoveredByVolume && !directory.isVolumeBusy());
+                        isCoveredByVolume && !directory.groupFlusher().isVolumeBusy());
         flushInFlight = flush;
         return Optional.of(flush);
     }
@@ -640,11 +495,7 @@ final class SegmentedLog {
     private void onFilesFlushed(LogFlush.Scope scope) {
         scope.parts().forEach(part -> part.segment().onFlushed(part));
         segmentFactory.onFlushed(scope.directoryNew());
-        pendingSnapshots =
-                pendingSnapshots.stream()
-                        .filter(snapshot -> !scope.snapshots().contains(snapshot))
-                        .toList();
-
+        producerState.onSnapshotsWritten(scope.snapshots());
         journaledSegment = null;
     }
 
@@ -715,16 +566,7 @@ final class SegmentedLog {
         }
         var newEndOffset = endOffset;
         epochs = epochs.truncateFromEnd(newEndOffset);
-        if (isRetry
-                || producers.truncateTo(newEndOffset)
-                        == ProducerStates.TruncationResult.REBUILD_NEEDED) {
-            var replayed =
-                    new ProducerStateReplay(files, segments.all(), newEndOffset, lastAppendMs)
-                            .run(start.producers(), recentProducers.latest());
-            replaceProducers(replayed.states());
-            unverifiedBatch = unverifiedBatch.or(replayed::unverified);
-            accounting.attach(producers);
-        }
+        producerState.truncateTo(newEndOffset, segments.all(), isRetry, lastAppendMs);
         files.deleteProducerSnapshotsAbove(newEndOffset);
         stateFiles.write(generation, epochs, List.of());
         files.syncEntries(segmentFactory.isDirectoryNew());
@@ -782,15 +624,8 @@ final class SegmentedLog {
         segmentFactory.ensureDirectory();
         files.deleteProducerSnapshotsAbove(-1);
         epochs = newEpochs;
-        replaceProducers(newProducers);
-        unverifiedBatch = Optional.empty();
-        var encoded = newProducers.encodeSnapshot();
-        start.beginReset(newProducers);
-        accounting.attach(newProducers);
-        stateFiles.write(
-                generation,
-                newEpochs,
-                List.of(new LogMetadataFileWriter.ProducerSnapshot(startOffset, encoded)));
+        var snapshot = producerState.resetTo(newProducers);
+        stateFiles.write(generation, newEpochs, List.of(snapshot));
         files.writeLogStart(startOffset);
         files.syncEntries(true);
         start.completeReset(startOffset);
@@ -803,16 +638,12 @@ final class SegmentedLog {
     private void beginGeneration(long newEndOffset) {
         generation++;
         flushInFlight = null;
-        pendingSnapshots =
-                pendingSnapshots.stream()
-                        .filter(snapshot -> snapshot.offset() <= newEndOffset)
-                        .toList();
-        recentProducers.truncateTo(newEndOffset);
+        producerState.dropSnapshotsAbove(newEndOffset);
         stateFiles.beginGeneration(generation);
         compactionFile.beginGeneration(newEndOffset);
         endOffset = Math.min(endOffset, newEndOffset);
         durableEndOffset = Math.min(durableEndOffset, newEndOffset);
-        directory.lowerRecoveryPoint(partition, newEndOffset);
+        directory.recoveryPoints().lower(partition, newEndOffset);
     }
 
     // Removing and replacing segments
@@ -867,36 +698,6 @@ final class SegmentedLog {
         }
     }
 
-    /// Forgets the aborted transactions that end below the durable log start offset.
-    void onLogStartCheckpointed(long startOffset) {
-        producers.onLogStartAdvanced(startOffset);
-        publishTrimmedIndex();
-    }
-
-    /// Forgets the aborted transactions that end below the end of a completed compaction pass.
-    void onCompacted(long cleanedEndOffset) {
-        producers.onCompacted(cleanedEndOffset);
-        publishTrimmedIndex();
-    }
-
-    /// Replaces the corrupt chunks of the aborted index that the scrubber has rebuilt.
-    void installRebuiltChunks() {
-        if (aborted.isCorrupt()) {
-            producers.installRebuiltChunks();
-            // The copies refer to the corrupt chunks.
-            recentProducers.truncateTo(0);
-            aborted = producers.aborted();
-        }
-    }
-
-    private void publishTrimmedIndex() {
-        if (producers.aborted().chunks().size() < aborted.chunks().size()) {
-            // The copies refer to chunks whose files will be deleted.
-            recentProducers.truncateTo(0);
-        }
-        aborted = producers.aborted();
-    }
-
     // Closing
 
     /// Seals the active segment and flushes it with a producer snapshot, on the calling thread.
@@ -929,7 +730,7 @@ final class SegmentedLog {
     /// recovery costs less than writing the files that would avoid the scan.
     private boolean isSmallAndDurable() {
         return durableEndOffset == endOffset
-                && pendingSnapshots.isEmpty()
+                && producerState.pendingSnapshots().isEmpty()
                 && segments.last()
                         .filter(last -> last.sizeBytes() <= SMALL_SEGMENT_BYTES && last.isDurable())
                         .isPresent();
@@ -944,7 +745,7 @@ final class SegmentedLog {
     void closeWithoutFlush() {
         lifecycle.markClosed();
         stateFiles.close();
-        producers.detach();
+        producerState.close();
         try {
             segments.all().forEach(LogSegment::flushJournaled);
         } catch (LogException _) {
@@ -956,41 +757,18 @@ final class SegmentedLog {
         segments.all().forEach(segment -> segment.retire(Optional.empty()));
     }
 
-    /// Rewrites the state files and the given retained segments of a closed log, and releases the
-    /// segments. A segment that cannot be restored does not stop the others.
-    ///
-    /// @throws LogException the first failure
-    void restore(List<LogSegment> lost) {
-        var failures = new ArrayList<LogException>();
-        try {
-            directory.raiseRecoveryPoint(
-                    partition, Math.min(durableEndOffset, stateFiles.storedEpochsEndOffset()));
-            files.create();
-            files.writeEpochs(epochs);
-            directory.raiseRecoveryPoint(partition, durableEndOffset);
-            files.writeProducerSnapshot(start.offset(), start.producerSnapshot());
-            files.writeLogStart(start.offset());
-            files.syncEntries(true);
-            for (var segment : lost) {
-                try {
-                    DeletedSegmentRestorer.restore(files, segment, config.indexIntervalBytes());
-                } catch (LogException e) {
-                    failures.add(e);
-                }
-            }
-        } catch (LogException e) {
-            failures.add(e);
-        } finally {
-            lost.forEach(LogSegment::release);
-        }
-        if (!failures.isEmpty()) {
-            try {
-                files.deleteEpochsIfOlderThan(epochs);
-            } finally {
-                // Records may have been acknowledged before their flush.
-                directory.raiseRecoveryPoint(partition, endOffset);
-            }
-            throw failures.getFirst();
-        }
+    /// Returns the task that restores the given retained segments. The log must be closed.
+    ClosedLogRestorer restorerOf(List<LogSegment> lost) {
+        return new ClosedLogRestorer(
+                directory.recoveryPoints(),
+                partition,
+                files,
+                config,
+                start,
+                epochs,
+                stateFiles.storedEpochsEndOffset(),
+                durableEndOffset,
+                endOffset,
+                lost);
     }
 }

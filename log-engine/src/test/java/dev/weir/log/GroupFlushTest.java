@@ -28,8 +28,8 @@ class GroupFlushTest {
     private final LogDirectory directory =
             fixture.open(LogFixture.BUDGETS.withMaxOpenFiles(20), Runnable::run);
     private final List<PartitionLog> logs =
-            open(directory, 0, LogDirectory.GROUP_FLUSH_MIN_LOGS + NEW_LOGS).stream()
-                    .skip(LogDirectory.GROUP_FLUSH_MIN_LOGS)
+            open(directory, 0, GroupFlusher.MIN_LOGS + NEW_LOGS).stream()
+                    .skip(GroupFlusher.MIN_LOGS)
                     .toList();
 
     private static List<PartitionLog> open(LogDirectory directory, int from, int count) {
@@ -74,7 +74,7 @@ class GroupFlushTest {
         assertThat(flushes).hasSize(1);
         for (var policy : List.of(CrashPolicy.none(), CrashPolicy.all())) {
             var again = fixture.on(disk.crashed(policy)).open();
-            assertThat(open(again, LogDirectory.GROUP_FLUSH_MIN_LOGS, NEW_LOGS))
+            assertThat(open(again, GroupFlusher.MIN_LOGS, NEW_LOGS))
                     .allMatch(log -> log.logEndOffset() == 3 && log.latestEpoch() == 5);
         }
     }
@@ -101,7 +101,7 @@ class GroupFlushTest {
         var other = LogFixture.formatted(new SimulatedDisk(), DATA).open();
         var early = open(other, 0, 2);
         early.getFirst().append(LogFixture.batch("a", 1), 1, 0);
-        open(other, 2, LogDirectory.GROUP_FLUSH_MIN_LOGS);
+        open(other, 2, GroupFlusher.MIN_LOGS);
         early.getLast().append(LogFixture.batch("a", 1), 1, 0);
 
         assertThat(early)

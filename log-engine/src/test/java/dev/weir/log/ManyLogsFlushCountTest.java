@@ -31,7 +31,7 @@ import java.util.stream.IntStream;
 class ManyLogsFlushCountTest {
 
     private static final int LOGS = 20;
-    private static final int MANY = LogDirectory.GROUP_FLUSH_MIN_LOGS;
+    private static final int MANY = GroupFlusher.MIN_LOGS;
 
     private SimulatedDisk disk = new SimulatedDisk();
     private LogFixture fixture = LogFixture.formatted(disk, Path.of("/data"));
