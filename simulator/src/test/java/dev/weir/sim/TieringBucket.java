@@ -2,6 +2,7 @@
 package dev.weir.sim;
 
 import dev.weir.common.RemoteLogState;
+import dev.weir.mistakes.model.StoredRecords;
 import dev.weir.remote.format.Chunk;
 import dev.weir.remote.format.ChunkIndex;
 import dev.weir.remote.format.DataEntry;

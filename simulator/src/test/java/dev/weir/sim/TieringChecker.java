@@ -10,6 +10,7 @@ import dev.weir.metadata.controller.core.RemoteLogCommit;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.RecoveryAcknowledgement;
 import dev.weir.metadata.record.PartitionState;
+import dev.weir.mistakes.model.StoredRecords;
 import dev.weir.remote.format.ObjectId;
 import dev.weir.remote.format.ObjectKind;
 import dev.weir.remote.format.PartitionKeys;
