@@ -74,7 +74,9 @@ class SalvageServiceTest {
 
     @Test
     void lossIsRecordedBeforeTheLogIsRebuilt() {
-        var level = new FeatureLevelSet(FeatureLevelSet.WEIR_VERSION, FeatureLevels.RECOVERY_LEVEL);
+        var level =
+                new FeatureLevelSet(
+                        FeatureLevelSet.WEIR_VERSION, FeatureLevels.MAX_WEIR_VERSION_LEVEL);
         var cluster =
                 new StubMetadataSource(imageLedBy(OptionalInt.empty()).with(List.of(level))) {
                     @Override
@@ -189,10 +191,14 @@ class SalvageServiceTest {
 
         @Override
         public CompletionStage<CommandOutcome> submit(ControllerCommand command, Duration timeout) {
-            setImage(imageLedBy(OptionalInt.of(leader)));
+            var election = (ElectLeaders) ((Attributed) command).command();
+            var changed = new TreeSet<>(election.partitions());
+            if (election.kind() == ControllerCommand.ElectionKind.UNCLEAN) {
+                setImage(imageLedBy(OptionalInt.of(leader)));
+                changed.clear();
+            }
             return CompletableFuture.completedStage(
-                    new CommandOutcome.Committed(
-                            new CommandResult.LeadersElected(new TreeSet<>()), 0));
+                    new CommandOutcome.Committed(new CommandResult.LeadersElected(changed), 0));
         }
     }
 }
