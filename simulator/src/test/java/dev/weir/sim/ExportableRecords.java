@@ -2,6 +2,7 @@
 package dev.weir.sim;
 
 import dev.weir.log.quarantine.QuarantineReader;
+import dev.weir.mistakes.model.StoredRecords;
 
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -20,13 +21,13 @@ final class ExportableRecords {
     static Set<String> on(MistakeMachine machine) {
         var process = machine.process().filter(MistakeProcess::isLive).orElse(null);
         if (process == null) {
-            return StoredRecords.on(machine.disk());
+            return StoredRecords.on(machine);
         }
         var assigned = new HashSet<Path>();
         for (var partition : process.data().partitions().all()) {
             assigned.add(MistakeMachine.DATA.resolve(partition.id().directoryName()));
         }
-        var values = StoredRecords.on(machine.disk(), file -> assigned.contains(file.getParent()));
+        var values = StoredRecords.on(machine, file -> assigned.contains(file.getParent()));
         process.data().quarantine().list().forEach(item -> export(item.reader(), values));
         return values;
     }
@@ -37,7 +38,7 @@ final class ExportableRecords {
         while (cursor.isPresent()) {
             var page = reader.read(cursor.get());
             StoredRecords.forEachRecord(
-                    page.batches(), record -> values.add(StoredRecords.text(record.value())));
+                    page.batches(), record -> values.add(StoredRecords.valueOf(record)));
             cursor = page.next();
         }
     }

@@ -7,6 +7,7 @@ import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionState;
+import dev.weir.mistakes.model.MistakePlan;
 import dev.weir.replica.core.replication.ReplicationLane;
 import dev.weir.replica.shell.LocalPartition;
 
@@ -51,7 +52,7 @@ final class MistakeCluster {
         this.engine = engine;
         this.plan = plan;
         this.counters = counters;
-        quorum = new MistakeQuorum(this, MistakePlan.ids(plan.voterCount()));
+        quorum = new MistakeQuorum(this, plan.voterIds());
         coordinator = new MistakeCoordinator(this);
         for (int id = 1; id <= plan.nodeCount(); id++) {
             machines.add(new MistakeMachine(this, id, false));

@@ -9,6 +9,7 @@ import dev.weir.log.error.LogException;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.mistakes.model.MistakeTarget;
 import dev.weir.replica.storage.DataDirectory;
 import dev.weir.replica.storage.StorageException;
 
@@ -19,7 +20,7 @@ import java.util.Optional;
 
 /// A machine in [MistakeSimulation], the simulation of operator mistakes. It has an address, a
 /// disk, and the Weir process that runs on it.
-final class MistakeMachine {
+final class MistakeMachine implements MistakeTarget {
     static final Path DATA = Path.of("/data");
 
     private final MistakeCluster cluster;
@@ -52,7 +53,8 @@ final class MistakeMachine {
         return empty;
     }
 
-    int id() {
+    @Override
+    public int id() {
         return id;
     }
 
@@ -64,8 +66,24 @@ final class MistakeMachine {
         return new Endpoint(isClone ? "clone" + id : "node" + id, 9402);
     }
 
-    SimulatedDisk disk() {
+    @Override
+    public SimulatedDisk disk() {
         return disk;
+    }
+
+    @Override
+    public Path dataDir() {
+        return DATA;
+    }
+
+    @Override
+    public boolean hasMetadataFiles() {
+        return false;
+    }
+
+    @Override
+    public void deleteMetadata() {
+        storeMetadata(null);
     }
 
     BootId bootId() {
@@ -108,7 +126,8 @@ final class MistakeMachine {
         mismatch = relation;
     }
 
-    boolean reports(TimelineRelation relation) {
+    @Override
+    public boolean reports(TimelineRelation relation) {
         return mismatch == relation;
     }
 
@@ -116,12 +135,14 @@ final class MistakeMachine {
         return Optional.ofNullable(process);
     }
 
-    boolean isRunning() {
+    @Override
+    public boolean isRunning() {
         return process != null;
     }
 
     /// Returns whether the controller has unfenced the running process.
-    boolean isReady() {
+    @Override
+    public boolean isReady() {
         return process != null && process.isLive();
     }
 
@@ -142,7 +163,7 @@ final class MistakeMachine {
                     instanceof LogDirectoryIdentity.ReadOutcome.Missing) {
                 var identity =
                         new LogDirectoryIdentity(MistakeCluster.CLUSTER_ID, id, cluster.uuid());
-                DataDirectory.format(disk, DATA, DATA.resolve("metadata"), identity);
+                DataDirectory.format(disk, DATA, metadataDir(), identity);
             }
             process = new MistakeProcess(cluster, this);
             process.start();
@@ -200,8 +221,8 @@ final class MistakeMachine {
         hasRollbackMarker = copy.hasRollbackMarker();
     }
 
-    /// Empties the volume of a stopped machine.
-    void wipe() {
+    @Override
+    public void wipe() {
         restore(new Copy(emptyDisk(), null, false));
     }
 

@@ -4,12 +4,14 @@ package dev.weir.sim;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.timeline.TimelinePosition;
 import dev.weir.common.timeline.TimelineRelation;
+import dev.weir.log.disk.Disk;
 import dev.weir.log.salvage.SalvagePlan;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.RecoveredImage;
 import dev.weir.metadata.record.PartitionState;
+import dev.weir.mistakes.model.StoredRecords;
 import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.ReplicaSalvage;
 
@@ -82,11 +84,17 @@ final class MistakeOperator {
 
     /// Moves a replica's directory out of the data directory of a stopped machine.
     void moveAside(MistakeMachine machine, Path directory) {
-        cluster.trace(machine + " moves " + directory + " aside");
         var disk = machine.disk();
         movedAside.addAll(StoredRecords.inSegments(disk, directory));
-        MistakeFileDamage.deleteTree(disk, directory);
+        deleteTree(disk, directory);
         disk.syncDirectory(MistakeMachine.DATA);
+    }
+
+    private static void deleteTree(Disk disk, Path path) {
+        if (disk.isDirectory(path)) {
+            disk.list(path).forEach(entry -> deleteTree(disk, entry));
+        }
+        disk.delete(path);
     }
 
     /// Models `weir recover-quorum --execute`, and returns whether it has changed the quorum.
@@ -113,7 +121,7 @@ final class MistakeOperator {
 
     /// Models `weir cluster voters` with the original voters, which needs them all to have joined.
     void restoreVoters() {
-        var ids = MistakePlan.ids(cluster.plan().voterCount());
+        var ids = cluster.plan().voterIds();
         if (cluster.await(
                 STEP_TIMEOUT_MS,
                 () -> cluster.machines(ids).stream().allMatch(MistakeMachine::isReady))) {

@@ -54,7 +54,7 @@ import java.util.concurrent.ConcurrentHashMap;
 /// production code for the data directory, the broker lifecycle and the [RetentionWarningMonitor],
 /// wired together as in a real `BrokerNode`.
 final class MistakeProcess implements SimulationEngine.Process, ReplicaControllerChannel {
-    static final int JOURNAL_BLOCK_BYTES = 512;
+    private static final int JOURNAL_BLOCK_BYTES = 512;
 
     private static final LogDirectoryConfig BUDGETS =
             new LogDirectoryConfig(1 << 20, 64, 1 << 20, 256, 1 << 10, 4 << 10)
@@ -289,7 +289,7 @@ final class MistakeProcess implements SimulationEngine.Process, ReplicaControlle
             var report =
                     new ControllerCommand.ReportFileConfigs(
                             machine.id(),
-                            MistakePlan.ids(cluster.plan().voterCount()),
+                            cluster.plan().voterIds(),
                             new TreeMap<>(),
                             cluster.uuid());
             cluster.quorum().submit(this, report, _ -> {});

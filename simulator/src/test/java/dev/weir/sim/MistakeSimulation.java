@@ -2,43 +2,71 @@
 package dev.weir.sim;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.log.journal.JournalFile;
+import dev.weir.mistakes.model.DamageLedger;
+import dev.weir.mistakes.model.ExpectedRecords;
+import dev.weir.mistakes.model.Mistake;
+import dev.weir.mistakes.model.MistakeDriver;
+import dev.weir.mistakes.model.MistakePlan;
+import dev.weir.mistakes.model.MistakeRandom;
+import dev.weir.mistakes.model.MistakeSequence;
+import dev.weir.mistakes.model.MistakeTopics;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BiConsumer;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
-/// Simulates a cluster through a sequence of operator mistakes, such as wiping a disk. It writes
-/// records before each mistake, and finally uses [MistakeChecker] to check that the data is safe.
-/// `OperatorMistakesTest` applies the same kinds of mistakes and checks to real nodes.
+/// Simulates a cluster through a [MistakeSequence]. It writes records before each mistake, and
+/// finally uses [MistakeInspector] to check that the data is safe. `OperatorMistakesTest` applies
+/// the same model to real nodes.
 ///
 /// The data directories, broker lifecycles, controller and health evaluation use production code.
 /// The disks, the network, the Raft log and the operator's commands are simulated.
-final class MistakeSimulation {
+final class MistakeSimulation implements MistakeDriver<MistakeMachine> {
     private static final int JOIN_MS = 600;
     private static final int MAX_EXPIRY_ROUNDS = 8;
 
     private final SimulationEngine engine;
+    private final MistakeRandom random;
     private final MistakePlan plan;
     private final MistakeCounters counters = new MistakeCounters();
     private final MistakeCluster cluster;
     private final MistakeWorkload workload;
     private final MistakeOperator operator;
-    private final MistakeLedger ledger;
-    private final MistakeTimelineRemedies remedies;
+    private final ExpectedRecords expected = new ExpectedRecords();
+    private final DamageLedger ledger;
 
     /// The snapshots of all machines: one from before the topics, and one from before each step.
     private final List<List<MistakeMachine.Copy>> copies = new ArrayList<>();
 
     private MistakeSimulation(long seed, boolean isTracing) {
         engine = new SimulationEngine(seed, isTracing);
-        plan = MistakePlan.random(engine);
+        random = new EngineRandom(engine);
+        plan = MistakePlan.generate(random);
         cluster = new MistakeCluster(engine, plan, counters);
-        workload = new MistakeWorkload(cluster);
+        workload = new MistakeWorkload(cluster, expected);
         operator = new MistakeOperator(cluster);
-        ledger = new MistakeLedger(cluster, workload, operator);
-        remedies = new MistakeTimelineRemedies(cluster, ledger, operator);
+        ledger = new DamageLedger(plan, this, expected);
+    }
+
+    /// Takes every choice from the simulation's only source of randomness.
+    private record EngineRandom(SimulationEngine engine) implements MistakeRandom {
+        @Override
+        public int nextInt(int bound) {
+            return engine.nextInt(bound);
+        }
+
+        @Override
+        public boolean nextBoolean() {
+            return engine.chance(500);
+        }
+
+        @Override
+        public int nextIndex(int size) {
+            return engine.nextInt(size);
+        }
     }
 
     /// Runs a seed to its end or to the first invariant violation.
@@ -50,7 +78,9 @@ final class MistakeSimulation {
         InvariantViolation violation = null;
         try {
             form();
-            plan.steps().forEach(this::runStep);
+            var sequence = new MistakeSequence<>(plan, this, ledger);
+            sequence.run();
+            counters.joinedFormations += sequence.joinedFormations();
             finish();
         } catch (InvariantViolation e) {
             violation = e;
@@ -75,7 +105,7 @@ final class MistakeSimulation {
         cluster.settle();
         saveCopies();
         write();
-        if (workload.expected().isEmpty() || !cluster.isInSync()) {
+        if (expected.size() == 0 || !cluster.isInSync()) {
             throw new InvariantViolation("STUCK", "the new cluster takes no writes");
         }
     }
@@ -85,43 +115,50 @@ final class MistakeSimulation {
         cluster.endLag();
         startAll();
         write();
-        var checker = new MistakeChecker(cluster, workload, ledger);
-        checker.check();
-        ledger.addTo(counters);
-        counters.healthySeeds += checker.isHealthy() ? 1 : 0;
+        var inspector = new MistakeInspector(cluster, operator, expected, ledger);
+        inspector.check();
+        counters.seedsWithDamagedCopy += ledger.hasDamagedCopy() ? 1 : 0;
+        counters.seedsWithDestroyedRecord += ledger.hasDestroyedRecord() ? 1 : 0;
+        counters.seedsReadableDespiteDamage +=
+                (ledger.isDamageTolerable() && ledger.hasDamagedNode()) ? 1 : 0;
+        counters.healthySeeds += inspector.isHealthy() ? 1 : 0;
         if (cluster.processes().stream().anyMatch(it -> !it.data().quarantine().list().isEmpty())) {
             counters.seedsWithQuarantine++;
         }
-        checker.checkAfterOneDay();
+        inspector.checkAfterOneDay();
     }
 
-    private void runStep(MistakePlan.Step step) {
+    @Override
+    public List<MistakeMachine> machines() {
+        return cluster.machines();
+    }
+
+    @Override
+    public List<MistakeMachine> voters() {
+        return cluster.machines(cluster.quorum().voterIds());
+    }
+
+    @Override
+    public MistakeRandom random() {
+        return random;
+    }
+
+    @Override
+    public void trace(String line) {
+        engine.trace(line);
+    }
+
+    @Override
+    public void prepareStep(int index) {
         saveCopies();
         write();
         // The checkpoints are written once a second, and files are checked every five.
         cluster.runFor(engine.chance(30) ? 5_100 : engine.pick(0, 0, 0, 60, 60, 1_100));
-        engine.trace("== " + step);
-        var machines = cluster.machines(step.nodes());
-        Runnable action =
-                switch (step.kind()) {
-                    case CRASH -> () -> crash(machines, false);
-                    case CUT_POWER -> () -> cutPower(machines);
-                    case LAG -> () -> lag(machines);
-                    case WIPE -> () -> wipe(machines);
-                    case RESTORE_OLDER_COPY -> () -> restore(machines);
-                    case CLONE -> () -> runClones(machines);
-                    case DELETE_FILE -> () -> deleteFiles(machines);
-                    case CORRUPT_FILE -> () -> corruptFiles(machines);
-                    case EXPIRE_TOMBSTONES -> this::expireTombstones;
-                    case RECOVER_QUORUM -> () -> recoverQuorum(machines.getFirst());
-                    case FORM_AGAIN -> this::formAgain;
-                    case RUN_BACKUP -> this::backUp;
-                    case FOLLOW_ADVICE -> this::followAdvice;
-                };
-        action.run();
-        if (step.startsNodes()) {
-            startAll();
-        }
+    }
+
+    @Override
+    public void settle() {
+        cluster.settle();
     }
 
     private void write() {
@@ -140,8 +177,8 @@ final class MistakeSimulation {
         ledger.onStarted(machine);
     }
 
-    /// Starts the stopped nodes in a random order. In some cases the last one starts late.
-    private void startAll() {
+    @Override
+    public void startAll() {
         ledger.checkUnlinkedFiles();
         var stopped = new ArrayList<>(cluster.machines());
         stopped.removeIf(MistakeMachine::isRunning);
@@ -152,19 +189,27 @@ final class MistakeSimulation {
         }
     }
 
-    private void crash(List<MistakeMachine> machines, boolean isPowerCut) {
+    @Override
+    public void crash(List<MistakeMachine> machines, boolean isPowerCut) {
         ledger.crash(
                 machines,
                 () ->
                         machines.forEach(
                                 isPowerCut ? MistakeMachine::cutPower : MistakeMachine::crash));
         if (isPowerCut) {
-            ledger.onPowerCut();
+            cluster.partitions()
+                    .forEach(
+                            (id, state) ->
+                                    ledger.onTearingPowerCut(
+                                            id.directoryName(),
+                                            state.replicas(),
+                                            state::isInIsrOrElr));
         }
     }
 
     /// Cuts the power, in half of the cases while records are being written.
-    private void cutPower(List<MistakeMachine> machines) {
+    @Override
+    public void cutPower(List<MistakeMachine> machines) {
         if (engine.chance(500)) {
             machines.stream()
                     .filter(MistakeMachine::isRunning)
@@ -175,28 +220,21 @@ final class MistakeSimulation {
         crash(machines, true);
     }
 
-    /// Makes nodes miss records, and keeps them from catching up until the sequence ends.
-    private void lag(List<MistakeMachine> machines) {
+    @Override
+    public void lag(List<MistakeMachine> machines) {
         machines.forEach(machine -> cluster.beginLag(machine.id()));
         crash(machines, false);
         write();
         ledger.setInSync(false);
     }
 
-    private void wipe(List<MistakeMachine> machines) {
-        crash(machines, false);
-        ledger.damage(machines, () -> machines.forEach(MistakeMachine::wipe));
-    }
-
-    /// Wipes all nodes, which then form the cluster with the configured voters.
-    private void formAgain() {
-        wipe(cluster.machines());
-        cluster.quorum().setVoters(MistakePlan.ids(plan.voterCount()));
+    @Override
+    public void resetVoters() {
+        cluster.quorum().setVoters(plan.voterIds());
     }
 
     private void saveCopies() {
-        if (plan.steps().stream()
-                .anyMatch(it -> it.kind() == MistakePlan.Kind.RESTORE_OLDER_COPY)) {
+        if (plan.steps().stream().anyMatch(it -> it.kind() == Mistake.Kind.RESTORE_OLDER_COPY)) {
             workload.duringTransaction(
                     () ->
                             copies.add(
@@ -206,82 +244,41 @@ final class MistakeSimulation {
         }
     }
 
-    private void restore(List<MistakeMachine> machines) {
-        int number = engine.nextInt(copies.size());
-        engine.trace(
-                number == 0 ? "the copy predates the topics" : "the copy predates step " + number);
-        crash(machines, true);
-        ledger.damage(
-                machines,
-                () -> machines.forEach(it -> it.restore(copies.get(number).get(it.id() - 1))));
+    @Override
+    public int chooseCopy(int stepIndex) {
+        return engine.nextInt(copies.size());
     }
 
-    /// Runs second processes from copies of the nodes' disks for a while, and then deletes them.
-    private void runClones(List<MistakeMachine> originals) {
-        var clones = originals.stream().map(cluster::addClone).toList();
-        if (engine.chance(500)) {
-            crash(originals, false);
-        }
+    @Override
+    public void restoreCopy(MistakeMachine machine, int number) {
+        machine.restore(copies.get(number).get(machine.id() - 1));
+    }
+
+    @Override
+    public MistakeMachine addClone(MistakeMachine original) {
+        return cluster.addClone(original);
+    }
+
+    @Override
+    public void runClones(List<MistakeMachine> clones) {
         clones.forEach(this::start);
         cluster.await(
                 JOIN_MS, () -> clones.stream().allMatch(it -> it.isReady() || !it.isRunning()));
         counters.joinedClones += clones.stream().filter(MistakeMachine::isReady).count();
-        wipe(clones);
+    }
+
+    @Override
+    public void removeClones() {
         cluster.removeClones();
     }
 
-    private void deleteFiles(List<MistakeMachine> machines) {
-        boolean keepsRunning = engine.nextInt(3) == 0;
-        if (!keepsRunning) {
-            crash(machines, engine.chance(500));
-        }
-        var deleted = new ArrayList<Path>();
-        damageFiles(
-                machines,
-                (machine, file) -> {
-                    MistakeFileDamage.delete(machine.disk(), file, engine);
-                    deleted.add(file);
-                });
-        if (!keepsRunning
-                && deleted.size() == machines.size()
-                && deleted.stream().allMatch(file -> file.endsWith(JournalFile.NAME))) {
-            ledger.onDetectableDamage();
-        }
-    }
-
-    private void corruptFiles(List<MistakeMachine> machines) {
-        crash(machines, engine.chance(500));
-        damageFiles(
-                machines,
-                (machine, file) -> MistakeFileDamage.corrupt(machine.disk(), file, engine));
-    }
-
-    /// Damages one file of each machine. Damage to a file of a stopped voter's metadata log counts
-    /// as the loss of that log.
-    private void damageFiles(
-            List<MistakeMachine> machines, BiConsumer<MistakeMachine, Path> damage) {
-        ledger.damage(
-                machines,
-                () -> {
-                    for (var machine : machines) {
-                        engine.trace(machine + " is damaged");
-                        if (!machine.isRunning() && engine.nextInt(10) == 0) {
-                            machine.storeMetadata(null);
-                        } else {
-                            MistakeFileDamage.choose(machine.disk(), engine)
-                                    .ifPresent(file -> damage.accept(machine, file));
-                        }
-                    }
-                });
-    }
-
-    /// Deletes keys, and writes until the leader has removed their tombstones, and some transaction
-    /// markers. It keeps tombstones while any replica is out of sync.
-    private void expireTombstones() {
+    /// Also waits until the leader has removed some transaction markers.
+    @Override
+    public void expireTombstones() {
         cluster.endLag();
         cluster.settle();
         ledger.setInSync(cluster.isInSync());
-        var id = workload.partitionOf(MistakeWorkload.COMPACTED).orElse(null);
+        var id = workload.partitionOf(MistakeTopics.COMPACTED).orElse(null);
         if (id == null) {
             return;
         }
@@ -308,41 +305,58 @@ final class MistakeSimulation {
         return served.isComplete() && served.markers() < served.endOffset() / 2;
     }
 
-    /// Follows the disaster recovery guide. The other voters are new machines or keep their
-    /// records, and in some cases the operator forgets to remove their metadata.
-    private void recoverQuorum(MistakeMachine survivor) {
-        crash(cluster.machines(), false);
-        if (!operator.recoverQuorum(survivor, false)) {
-            return;
-        }
-        ledger.onForcedRecovery();
-        var voterIds = MistakePlan.ids(plan.voterCount());
-        var others = cluster.machines(voterIds.stream().filter(id -> id != survivor.id()).toList());
-        int choice = engine.nextInt(6);
-        if (choice == 0) {
-            engine.trace("the other voters keep their metadata");
-            return;
-        } else if (choice >= 3) {
-            engine.trace("the other voters are new machines");
-            wipe(others);
-        }
-        others.forEach(voter -> voter.storeMetadata(null));
-        startAll();
-        operator.restoreVoters();
-    }
-
-    private void backUp() {
+    @Override
+    public void backUp() {
         if (cluster.quorum().leader().isPresent()) {
             operator.backUp();
         }
     }
 
-    private void followAdvice() {
-        remedies.apply(this::startAll);
+    @Override
+    public boolean recoverQuorum(MistakeMachine survivor, boolean isAfterRollback) {
+        return operator.recoverQuorum(survivor, isAfterRollback);
+    }
+
+    @Override
+    public void restoreVoters() {
+        operator.restoreVoters();
+    }
+
+    @Override
+    public SortedMap<Path, List<Integer>> replicaAssignments(MistakeMachine machine) {
+        var assignments = new TreeMap<Path, List<Integer>>();
+        cluster.partitions()
+                .forEach(
+                        (id, state) ->
+                                assignments.put(
+                                        machine.dataDir().resolve(id.directoryName()),
+                                        state.replicas()));
+        return assignments;
+    }
+
+    @Override
+    public boolean movesReplicasAside() {
+        return engine.chance(500);
+    }
+
+    @Override
+    public void moveAside(MistakeMachine machine, Path directory) {
+        operator.moveAside(machine, directory);
+    }
+
+    @Override
+    public List<String> forceRepairs() {
+        var repaired = new ArrayList<String>();
         for (var id : cluster.partitions().keySet()) {
             if (cluster.quorum().leader().isPresent() && operator.followAdvice(id)) {
-                ledger.onForcedRepair(id);
+                repaired.add(id.directoryName());
             }
         }
+        return repaired;
+    }
+
+    @Override
+    public void removeExternalCopies(Set<String> values) {
+        values.removeIf(operator::hasCopy);
     }
 }

@@ -1,9 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import static dev.weir.mistakes.model.MistakeTopics.COMPACTED;
+import static dev.weir.mistakes.model.MistakeTopics.FAST_COMPACTION;
+import static dev.weir.mistakes.model.MistakeTopics.PLAIN;
+import static dev.weir.mistakes.model.MistakeTopics.TRANSACTIONAL;
+
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.ControllerCommand;
+import dev.weir.mistakes.model.ExpectedRecords;
+import dev.weir.mistakes.model.Mistake;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.replica.ProduceListener;
@@ -15,35 +22,21 @@ import org.jspecify.annotations.Nullable;
 
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /// The producer workload of the simulation of operator mistakes. It writes records with unique
-/// values, and remembers the acknowledged ones so that the simulation can detect data loss.
+/// values, and reports them to [ExpectedRecords] under the names of their partitions' directories.
 ///
 /// It uses an uncompacted and a compacted topic. Depending on the random seed, it also writes
 /// transactions to a third topic.
 final class MistakeWorkload {
-    static final String COMPACTED = "compacted";
-    static final String TRANSACTIONAL = "transactional";
-
-    private static final String PLAIN = "plain";
     private static final String UPDATED_KEY = "updated";
     private static final int TIMEOUT_MS = 100;
-    private static final Map<String, String> FAST_COMPACTION =
-            Map.of(
-                    "cleanup.policy", "compact",
-                    "segment.ms", "100",
-                    "max.compaction.lag.ms", "100",
-                    "delete.retention.ms", "100");
 
     private final MistakeCluster cluster;
     private final Map<String, String> plainConfigs;
@@ -51,48 +44,23 @@ final class MistakeWorkload {
     /// Empty if the seed has no transactions.
     private final Optional<Map<String, String>> transactionalConfigs;
 
-    private final SortedMap<String, TopicIdPartition> expected = new TreeMap<>();
-
-    /// The last value that was sent for each key of the compacted topic.
-    private final Map<String, String> latestByKey = new HashMap<>();
-
-    /// The last value that was committed for each key of the transactional topic.
-    private final Map<String, String> committedByKey = new HashMap<>();
-
-    /// The values of the transactional records.
-    private final Set<String> transactions = new HashSet<>();
-
-    private final Set<String> aborted = new HashSet<>();
-
+    private final ExpectedRecords expected;
     private final List<String> keysToDelete = new ArrayList<>();
     private final List<CompletableFuture<Boolean>> pendingWrites = new ArrayList<>();
     private int lastNumber;
 
-    MistakeWorkload(MistakeCluster cluster) {
+    MistakeWorkload(MistakeCluster cluster, ExpectedRecords expected) {
+        this.expected = expected;
         this.cluster = cluster;
         plainConfigs = cluster.engine().chance(500) ? Map.of("segment.ms", "500") : Map.of();
         boolean startsWithExpiry =
-                cluster.plan().steps().getFirst().kind() == MistakePlan.Kind.EXPIRE_TOMBSTONES;
+                cluster.plan().steps().getFirst().kind() == Mistake.Kind.EXPIRE_TOMBSTONES;
         transactionalConfigs =
                 switch (startsWithExpiry ? 1 : cluster.engine().nextInt(12)) {
                     case 0 -> Optional.of(plainConfigs);
                     case 1, 2 -> Optional.of(FAST_COMPACTION);
                     default -> Optional.empty();
                 };
-    }
-
-    /// Returns the partition of each acknowledged record by its value. It omits records that a
-    /// later write of their key may have replaced.
-    SortedMap<String, TopicIdPartition> expected() {
-        return expected;
-    }
-
-    boolean isTransactional(String value) {
-        return transactions.contains(value);
-    }
-
-    boolean isAborted(String value) {
-        return aborted.contains(value);
     }
 
     /// Returns the partition of a topic that has only one, if the topic exists.
@@ -154,7 +122,7 @@ final class MistakeWorkload {
                 put(id, "kept-" + lastNumber);
             } else {
                 var value = "r" + ++lastNumber;
-                append(id, null, value, () -> expected.put(value, id));
+                append(id, null, value, () -> expected.onAcknowledged(value, id.directoryName()));
             }
         }
     }
@@ -213,7 +181,7 @@ final class MistakeWorkload {
     private CompletableFuture<Boolean> beginTransaction(
             TopicIdPartition id, String key, String value) {
         var identity = cluster.coordinator().identity();
-        transactions.add(value);
+        expected.onTransactionalSent(value);
         var batch = batch(key, value).producer(identity.producerId(), identity.epoch(), 0);
         return produce(id, batch.transactional(), value, () -> {});
     }
@@ -223,11 +191,10 @@ final class MistakeWorkload {
         cluster.coordinator().end(id, commits);
         if (commits) {
             cluster.counters().commits++;
-            Optional.ofNullable(committedByKey.put(key, value)).ifPresent(expected::remove);
-            expected.put(value, id);
+            expected.onCommitted(key, value, id.directoryName());
         } else {
             cluster.counters().aborts++;
-            aborted.add(value);
+            expected.onAborted(value);
         }
     }
 
@@ -237,7 +204,7 @@ final class MistakeWorkload {
         var keys = List.copyOf(keysToDelete);
         keysToDelete.clear();
         for (var key : keys) {
-            Optional.ofNullable(latestByKey.remove(key)).ifPresent(expected::remove);
+            expected.onKeySent(key, null);
             append(id, key, null, () -> {});
         }
         awaitWrites();
@@ -253,16 +220,8 @@ final class MistakeWorkload {
 
     private void put(TopicIdPartition id, String key) {
         var value = "r" + ++lastNumber;
-        Optional.ofNullable(latestByKey.put(key, value)).ifPresent(expected::remove);
-        append(
-                id,
-                key,
-                value,
-                () -> {
-                    if (value.equals(latestByKey.get(key))) {
-                        expected.put(value, id);
-                    }
-                });
+        expected.onKeySent(key, value);
+        append(id, key, value, () -> expected.onKeyAcknowledged(key, value, id.directoryName()));
     }
 
     private void append(

@@ -12,10 +12,14 @@ import dev.weir.broker.operations.diagnostics.status.core.NodeReport;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.record.PartitionState;
+import dev.weir.mistakes.model.DamageLedger;
+import dev.weir.mistakes.model.ExpectedRecords;
+import dev.weir.mistakes.model.MistakeChecker;
+import dev.weir.mistakes.model.MistakeChecker.ReplicaPair;
+import dev.weir.mistakes.model.MistakeChecker.Violation;
+import dev.weir.mistakes.model.ReplicaContent;
 
-import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -24,23 +28,13 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/// Checks that a simulated cluster has kept its data safe after a series of operator mistakes
-/// ([MistakeSimulation]). Replicas may still be catching up or being repaired, so a violation is
-/// reported only if it persists. The violations are:
-///
-/// - `LAST_COPY_DESTROYED`: the mistakes left an intact copy of an acknowledged record, but the
-///   record can now be neither read nor exported from a data directory or the backup.
-/// - `NEEDS_OPERATOR`: an acknowledged record is unreadable, although the cluster should have
-///   repaired the damage by itself ([MistakeLedger#mustBeReadable]).
-/// - `REPLICAS_DIFFER`: in-sync replicas serve different keys or values.
-/// - `FALSE_HEALTH`: the cluster reports itself as healthy, although a node has evidence that a
-///   record is missing.
-/// - `ABORTED_RECORD_SERVED`: a leader serves a record of an aborted transaction.
-final class MistakeChecker {
+/// Observes a simulated cluster at the end of a [MistakeSimulation], and passes what its replicas
+/// serve and what its health says to the [MistakeChecker]. Replicas may still be catching up or
+/// being repaired, so a violation is reported only if it persists.
+final class MistakeInspector {
     private static final int CONFIRMATION_MS = 15_000;
     private static final int RECHECK_MS = 500;
 
@@ -48,13 +42,19 @@ final class MistakeChecker {
     private static final int HIGH_WATERMARK_DELAY_MS = 300;
 
     private final MistakeCluster cluster;
-    private final MistakeWorkload workload;
-    private final MistakeLedger ledger;
+    private final MistakeOperator operator;
+    private final ExpectedRecords expected;
+    private final MistakeChecker checker;
 
-    MistakeChecker(MistakeCluster cluster, MistakeWorkload workload, MistakeLedger ledger) {
+    MistakeInspector(
+            MistakeCluster cluster,
+            MistakeOperator operator,
+            ExpectedRecords expected,
+            DamageLedger ledger) {
         this.cluster = cluster;
-        this.workload = workload;
-        this.ledger = ledger;
+        this.operator = operator;
+        this.expected = expected;
+        checker = new MistakeChecker(expected, ledger);
     }
 
     /// @throws InvariantViolation if a violation persists
@@ -65,101 +65,71 @@ final class MistakeChecker {
             cluster.runFor(RECHECK_MS);
             violation = firstViolation();
         }
-        if (violation.isPresent()) {
-            throw violation.get();
-        }
+        violation.ifPresent(MistakeInspector::fail);
     }
 
     /// Checks that no record loses its last copy when the delay for deleting stray partitions ends.
     void checkAfterOneDay() {
         cluster.skip(TimeUnit.HOURS.toMillis(25));
-        var violation = lastCopyDestroyed(expected());
-        if (violation.isPresent()) {
-            throw violation.get();
-        }
+        checker.lastCopyDestroyed(expected.values(), this::removeExportable)
+                .ifPresent(MistakeInspector::fail);
     }
 
-    private Set<String> expected() {
-        return new TreeSet<>(workload.expected().keySet());
+    private static void fail(Violation violation) {
+        throw new InvariantViolation(violation.invariant(), violation.message());
     }
 
-    private Optional<InvariantViolation> firstViolation() {
-        var unreadable = expected();
-        var differences = new ArrayList<String>();
-        var aborted = new ArrayList<String>();
+    private Optional<Violation> firstViolation() {
+        var served = new HashSet<String>();
+        var pairs = new ArrayList<ReplicaPair>();
         cluster.partitions()
                 .forEach(
                         (id, state) -> {
-                            var served = ServedRecords.readFromLeader(cluster, id);
-                            served.values().values().forEach(unreadable::remove);
-                            differences.addAll(differences(id, state, served));
-                            served.values().values().stream()
-                                    .filter(workload::isAborted)
-                                    .forEach(aborted::add);
+                            var leader = ServedRecords.readFromLeader(cluster, id);
+                            served.addAll(leader.values().values());
+                            pairs.addAll(replicaPairs(id, state, leader));
                         });
-        return lastCopyDestroyed(new TreeSet<>(unreadable))
-                .or(() -> needsOperator(unreadable))
-                .or(() -> violation("REPLICAS_DIFFER", "in-sync replicas differ", differences))
-                .or(() -> falseHealth(unreadable))
-                .or(() -> violation("ABORTED_RECORD_SERVED", "aborted but readable", aborted));
+        var unreadable = expected.values();
+        unreadable.removeAll(served);
+        return checker.lastCopyDestroyed(unreadable, this::removeExportable)
+                .or(() -> checker.needsOperator(unreadable))
+                .or(() -> checker.replicasDiffer(pairs))
+                .or(
+                        () ->
+                                checker.falseHealth(
+                                        unreadable, this::copiesOnJoinedNodes, this::isHealthy))
+                .or(() -> checker.abortedRecordServed(served));
     }
 
-    private Optional<InvariantViolation> lastCopyDestroyed(Set<String> candidates) {
-        candidates.removeIf(ledger::isDestroyed);
-        ledger.removeExportable(candidates);
-        return violation("LAST_COPY_DESTROYED", "neither readable nor exportable", candidates);
+    /// Removes the records that the operator has a copy of, or can export from a node.
+    private void removeExportable(Set<String> values) {
+        values.removeIf(operator::hasCopy);
+        for (var machine : cluster.machines()) {
+            if (!values.isEmpty()) {
+                values.removeAll(ExportableRecords.on(machine));
+            }
+        }
     }
 
-    private Optional<InvariantViolation> needsOperator(Set<String> unreadable) {
-        var required = unreadable.stream().filter(ledger::mustBeReadable).toList();
-        return violation("NEEDS_OPERATOR", "not readable", required);
-    }
-
-    private List<String> differences(
-            TopicIdPartition id, PartitionState state, ServedRecords leader) {
-        var differences = new ArrayList<String>();
+    private List<ReplicaPair> replicaPairs(
+            TopicIdPartition id, PartitionState state, ReplicaContent leader) {
+        var pairs = new ArrayList<ReplicaPair>();
         for (int node : state.isr()) {
             var process = cluster.registered(cluster.image(), node);
-            if (state.isLedBy(node) || process.isEmpty() || !leader.isComplete()) {
-                continue;
-            }
-            var follower = ServedRecords.read(process.get(), id);
-            // A follower learns the high watermark later than its leader.
-            if (follower.isComplete()
-                    && follower.endOffset() == leader.endOffset()
-                    && !follower.withoutTombstones().equals(leader.withoutTombstones())) {
-                differences.add(
-                        "%s: the leader serves %s, and node %d serves %s"
-                                .formatted(
-                                        cluster.name(id),
-                                        leader.values(),
-                                        node,
-                                        follower.values()));
+            if (!state.isLedBy(node) && process.isPresent() && leader.isComplete()) {
+                var follower = ServedRecords.read(process.get(), id);
+                pairs.add(new ReplicaPair(cluster.name(id), node, leader, follower));
             }
         }
-        return differences;
+        return pairs;
     }
 
-    /// The evidence of a missing record is a copy on a node that has joined, a deleted journal that
-    /// had it, or a forced repair of its partition. A copy that is presumed uncommitted is none,
-    /// because no node can tell it from one that really is. Nor is a copy of a transactional
-    /// record, because without its marker it does not show that it was committed.
-    private Optional<InvariantViolation> falseHealth(Set<String> missing) {
-        if (missing.isEmpty() || !isHealthy()) {
-            return Optional.empty();
-        }
+    private Set<String> copiesOnJoinedNodes() {
         var stored = new HashSet<String>();
         cluster.image().brokers().all().stream()
                 .flatMap(broker -> cluster.registered(cluster.image(), broker.nodeId()).stream())
-                .map(process -> process.machine().disk())
-                .forEach(disk -> stored.addAll(StoredRecords.on(disk, MistakeChecker::isEvidence)));
-        stored.removeIf(workload::isTransactional);
-        missing.removeIf(value -> !stored.contains(value) && !ledger.isKnownLoss(value));
-        return violation("FALSE_HEALTH", "healthy despite evidence of missing records", missing);
-    }
-
-    private static boolean isEvidence(Path segment) {
-        return !segment.toString().contains(".presumed-uncommitted/");
+                .forEach(process -> stored.addAll(MistakeChecker.copiesOn(process.machine())));
+        return stored;
     }
 
     /// Asks the real [HealthEvaluator] on the controller's node.
@@ -218,7 +188,7 @@ final class MistakeChecker {
                 process.machine().id(),
                 new NodeReport.ProcessInfo(
                         "",
-                        Optional.of(process.incarnation()),
+                        process.incarnation(),
                         0,
                         "",
                         false,
@@ -257,12 +227,5 @@ final class MistakeChecker {
             }
         }
         return faults;
-    }
-
-    private static Optional<InvariantViolation> violation(
-            String invariant, String text, Collection<String> items) {
-        return items.isEmpty()
-                ? Optional.empty()
-                : Optional.of(new InvariantViolation(invariant, text + ": " + items));
     }
 }
