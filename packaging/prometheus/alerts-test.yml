@@ -303,7 +303,7 @@ tests:
   - name: WeirGroupMissedRecords
     interval: 1m
     input_series:
-      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="GROUP_MISSED_RECORDS",severity="degraded",node=""}', values: '_ 2x80'}
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="GROUP_RECORDS_REMOVED",severity="degraded",node=""}', values: '_ 2x80'}
     alert_rule_test:
       - {eval_time: 1m, alertname: WeirGroupMissedRecords, exp_alerts: []}
       - eval_time: 4m
@@ -345,7 +345,7 @@ tests:
   - name: WeirShareRecordsDiscarded
     interval: 1m
     input_series:
-      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="SHARE_RECORDS_DISCARDED",severity="degraded",node=""}', values: '_ 2x80'}
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="SHARE_RECORDS_GIVEN_UP",severity="degraded",node=""}', values: '_ 2x80'}
     alert_rule_test:
       - {eval_time: 0m, alertname: WeirShareRecordsDiscarded, exp_alerts: []}
       - eval_time: 3m
@@ -373,7 +373,7 @@ tests:
   - name: WeirShareRecordsExpiring
     interval: 1m
     input_series:
-      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="SHARE_RECORDS_EXPIRING",severity="degraded",node=""}', values: '_ 2x80'}
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="GROUP_RECORDS_EXPIRING",severity="degraded",node=""}', values: '_ 2x80'}
     alert_rule_test:
       - {eval_time: 5m, alertname: WeirShareRecordsExpiring, exp_alerts: []}
       - eval_time: 8m

@@ -162,7 +162,7 @@ groups:
           summary: 'Consumer groups that lag or have no members: {{ $value }}'
           runbook: docs/guides/runbook.md#weirgrouplagging
       - alert: WeirGroupMissedRecords
-        expr: sum by (job) (weir_cluster_findings{code="GROUP_MISSED_RECORDS"}) > 0
+        expr: sum by (job) (weir_cluster_findings{code="GROUP_RECORDS_REMOVED"}) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -183,7 +183,7 @@ groups:
           summary: 'Share groups with records that keep failing: {{ $value }}'
           runbook: docs/guides/runbook.md#weirsharerecordsfailing
       - alert: WeirShareRecordsDiscarded
-        expr: sum by (job) (weir_cluster_findings{code="SHARE_RECORDS_DISCARDED"}) > 0
+        expr: sum by (job) (weir_cluster_findings{code="SHARE_RECORDS_GIVEN_UP"}) > 0
         labels: {severity: warning}
         annotations:
           summary: 'Share groups that discarded records within the last hour: {{ $value }}'
@@ -196,7 +196,7 @@ groups:
           summary: 'Share groups that cannot write to their dead-letter topic: {{ $value }}'
           runbook: docs/guides/runbook.md#weirdeadlettersfailing
       - alert: WeirShareRecordsExpiring
-        expr: sum by (job) (weir_cluster_findings{code="SHARE_RECORDS_EXPIRING"}) > 0
+        expr: sum by (job) (weir_cluster_findings{code="GROUP_RECORDS_EXPIRING"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -279,7 +279,7 @@ groups:
       - alert: WeirClusterDegraded
         expr: >-
           max by (job, code, node) (weir_cluster_findings{severity="degraded",
-          code!~"NODE_DOWN|PARTITIONS_UNDER_REPLICATED|REASSIGNMENTS_BLOCKED|POSSIBLE_DATA_LOSS|QUORUM_RECOVERED|REPLICAS_AHEAD|DISK_NEARLY_FULL|NODE_STALLED|REPLICAS_CORRUPT|GROUP_LAGGING|GROUP_WITHOUT_MEMBERS|GROUP_MISSED_RECORDS|DEAD_LETTERS_FAILING|SHARE_RECORDS_FAILING|SHARE_RECORDS_DISCARDED|SHARE_RECORDS_EXPIRING|SHARE_RECORDS_REMOVED|REMOTE_READ_FAILING|REMOTE_UPLOAD_STUCK|REMOTE_RECORDS_LOST|REMOTE_CLEANUP_STUCK|CLOCK_UNRELIABLE|CERTIFICATE_EXPIRING|GC_OVERLOADED|LIMIT_NEARLY_REACHED"}) > 0
+          code!~"NODE_DOWN|PARTITIONS_UNDER_REPLICATED|REASSIGNMENTS_BLOCKED|POSSIBLE_DATA_LOSS|QUORUM_RECOVERED|REPLICAS_AHEAD|DISK_NEARLY_FULL|NODE_STALLED|REPLICAS_CORRUPT|GROUP_LAGGING|GROUP_WITHOUT_MEMBERS|GROUP_RECORDS_REMOVED|DEAD_LETTERS_FAILING|SHARE_RECORDS_FAILING|SHARE_RECORDS_GIVEN_UP|GROUP_RECORDS_EXPIRING|SHARE_RECORDS_REMOVED|REMOTE_READ_FAILING|REMOTE_UPLOAD_STUCK|REMOTE_RECORDS_LOST|REMOTE_CLEANUP_STUCK|CLOCK_UNRELIABLE|CERTIFICATE_EXPIRING|GC_OVERLOADED|LIMIT_NEARLY_REACHED"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:

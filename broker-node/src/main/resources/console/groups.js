@@ -35,8 +35,8 @@ const SHARE_PROBLEMS = {
   GROUP_LAGGING: "lagging",
   GROUP_WITHOUT_MEMBERS: "no workers",
   SHARE_GROUP_STALLED: "stalled",
-  SHARE_RECORDS_DISCARDED: "records discarded",
   SHARE_RECORDS_FAILING: "records failing",
+  SHARE_RECORDS_GIVEN_UP: "records discarded",
   SHARE_RECORDS_REMOVED: "records lost",
 };
 const STATES = {

@@ -90,8 +90,8 @@ class PackageDependenciesTest {
                             + " security share",
                     "audit: admin coordinator error fetch limits metadata problem produce routing"
                             + " security",
-                    "explain: admin coordinator error group metadata net routing security share"
-                            + " GRPC",
+                    "explain: admin coordinator error group metadata net problem routing security"
+                            + " share GRPC",
                     "status: schema admin coordinator error explain group limits metadata metrics"
                             + " net problem routing security share GRPC",
                     "health: admin explain group metadata problem security status",

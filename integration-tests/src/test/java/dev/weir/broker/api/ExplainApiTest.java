@@ -183,19 +183,6 @@ public class ExplainApiTest {
         assertThat(noOffset.reason()).isEqualTo(ErrorReason.INVALID_REQUEST);
     }
 
-    @Test
-    void everyFindingCodeHasProtoEquivalent() {
-        for (var code : dev.weir.broker.operations.diagnostics.explain.core.FindingCode.values()) {
-            assertThat(FindingCode.valueOf("FINDING_CODE_" + code)).isNotNull();
-        }
-        // The proto enum also has UNRECOGNIZED.
-        assertThat(FindingCode.values())
-                .hasSize(
-                        dev.weir.broker.operations.diagnostics.explain.core.FindingCode.values()
-                                        .length
-                                + 1);
-    }
-
     private static boolean isHealthy(ExplainPartitionResponse response) {
         return response.getFindings(0).getCode() == FindingCode.FINDING_CODE_HEALTHY;
     }

@@ -51,7 +51,7 @@ class MissedRecordsTest {
             try (var consumer = consumer(cluster, "billing")) {
                 consumer.subscribe(List.of("orders"));
                 readAndCommit(consumer);
-                awaitHealth(cluster, 2, out -> out.contains("GROUP_MISSED_RECORDS: " + MISSED));
+                awaitHealth(cluster, 2, out -> out.contains("GROUP_RECORDS_REMOVED: " + MISSED));
                 assertThat(weir(cluster, 2, "cluster health").exitCode()).isEqualTo(1);
                 weir(cluster, 2, "cluster health --wait").succeeded();
             }

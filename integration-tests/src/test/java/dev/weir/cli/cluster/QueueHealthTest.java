@@ -71,7 +71,7 @@ class QueueHealthTest {
             produce(cluster, System.currentTimeMillis() - Duration.ofDays(6).toMillis());
             weir(cluster, 1, "queue receive mail --topic jobs --max-records 1").succeeded();
 
-            awaitOutput(cluster, 1, "cluster health", "SHARE_RECORDS_EXPIRING: Share group mail");
+            awaitOutput(cluster, 1, "cluster health", "GROUP_RECORDS_EXPIRING: Share group mail");
             awaitOutput(cluster, 1, "explain group mail", "will soon remove unfinished records");
             weir(cluster, 1, "cluster health --wait").succeeded();
         }

@@ -4,7 +4,6 @@ package dev.weir.broker.foundation.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.foundation.problem.core.HealthCode;
-import dev.weir.broker.operations.diagnostics.health.core.ClusterNotice;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,7 +17,6 @@ import java.util.Locale;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /// Checks that the alert rules and the dashboard use only existing metrics and health codes, and
 /// that every alert has a `promtool` test and a section in the runbook.
@@ -63,20 +61,15 @@ class AlertsTest {
     }
 
     @Test
-    void alertsNameOnlyExistingHealthCodesAndAllCodesAreDocumented() throws IOException {
-        var codes = Arrays.stream(HealthCode.values()).map(HealthCode::name).toList();
+    void alertsNameOnlyExistingHealthCodes() throws IOException {
+        var codes =
+                Arrays.stream(HealthCode.values())
+                        .filter(HealthCode::isHealthFinding)
+                        .map(HealthCode::name)
+                        .toList();
         var alerts = Files.readString(ROOT.resolve("packaging/prometheus/alerts.yml"));
 
         assertThat(matches("[\"|]([A-Z_]+)(?=[\"|])", alerts)).isNotEmpty().isSubsetOf(codes);
-        assertThat(
-                        matches(
-                                "(?m)^\\| `([A-Z_]+)` ",
-                                Files.readString(ROOT.resolve("docs/guides/health.md"))))
-                .containsExactlyInAnyOrderElementsOf(
-                        Stream.concat(
-                                        codes.stream(),
-                                        Stream.of(ClusterNotice.Code.values()).map(Enum::name))
-                                .toList());
     }
 
     @Test

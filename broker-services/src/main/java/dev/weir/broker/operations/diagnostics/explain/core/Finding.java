@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.operations.diagnostics.explain.core;
 
+import dev.weir.broker.foundation.problem.core.HealthCode;
+
 import java.util.Collection;
 import java.util.EnumMap;
 import java.util.List;
@@ -16,7 +18,7 @@ import java.util.Map;
 /// @param settings the configuration values that contributed to the finding
 /// @param measures machine-readable numbers from the explanation
 public record Finding(
-        FindingCode code,
+        HealthCode code,
         List<Integer> nodes,
         String cause,
         String advice,
@@ -44,7 +46,7 @@ public record Finding(
         measures = Map.copyOf(measures);
     }
 
-    static Finding of(FindingCode code, Collection<Integer> nodes, String cause) {
+    static Finding of(HealthCode code, Collection<Integer> nodes, String cause) {
         return new Finding(code, List.copyOf(nodes), cause, "", "", List.of(), Map.of());
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.operations.diagnostics.explain.core;
 
+import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.operations.diagnostics.explain.core.Finding.Measure;
 import dev.weir.broker.service.group.core.PendingOffset;
 import dev.weir.common.text.DisplayText;
@@ -47,7 +48,7 @@ public final class GroupFindings {
     public static List<Finding> unknown(String group, EffectiveSetting offsetsRetention) {
         return List.of(
                 Finding.of(
-                                FindingCode.GROUP_UNKNOWN,
+                                HealthCode.GROUP_UNKNOWN,
                                 List.of(),
                                 "there is no group \""
                                         + group
@@ -67,7 +68,7 @@ public final class GroupFindings {
     public static List<Finding> coordinatorUnresponsive(String topic, int partition, String cause) {
         return List.of(
                 Finding.of(
-                                FindingCode.GROUP_COORDINATOR_UNRESPONSIVE,
+                                HealthCode.GROUP_COORDINATOR_UNRESPONSIVE,
                                 List.of(),
                                 "the group's coordinator is not responding: "
                                         + cause
@@ -92,7 +93,7 @@ public final class GroupFindings {
                 uncommitted.removeIf(id -> facts.visibility().hides(facts.image(), id.topicId()));
         uncommitted.removeAll(facts.group().offsets().keySet());
         return Finding.of(
-                FindingCode.GROUP_HEALTHY,
+                HealthCode.GROUP_HEALTHY,
                 List.of(),
                 (members == 1 ? "1 member owns " : members + " members own ")
                         + DisplayText.partitions(facts.group().owners().size())
@@ -126,7 +127,7 @@ public final class GroupFindings {
         all.values().removeIf(each -> each.producerId() != producerId);
         return Optional.of(
                 Finding.of(
-                                FindingCode.GROUP_OFFSETS_PENDING,
+                                HealthCode.GROUP_OFFSETS_PENDING,
                                 List.of(),
                                 "an open transaction of producer "
                                         + producerId
@@ -148,7 +149,7 @@ public final class GroupFindings {
         long idleMs = Math.max(0, nowMs - facts.group().idleSinceMs());
         long remainingMs = Math.max(0, Long.parseLong(facts.offsetsRetention().value()) - idleMs);
         return Finding.of(
-                        FindingCode.GROUP_EMPTY,
+                        HealthCode.GROUP_EMPTY,
                         List.of(),
                         "the group has no members, so it is not consuming; its last member left or"
                                 + " its last commit was made "

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.operations.diagnostics.explain.core;
 
+import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.operations.diagnostics.explain.core.Finding.Measure;
 import dev.weir.broker.service.group.core.CommittedOffset;
 import dev.weir.broker.service.group.core.SkipTracker;
@@ -119,7 +120,7 @@ final class GroupLagFindings {
         blocked.sort(BY_LAG_DESCENDING);
         return Optional.of(
                 Finding.of(
-                                FindingCode.GROUP_WAITS_FOR_TRANSACTION,
+                                HealthCode.GROUP_WAITS_FOR_TRANSACTION,
                                 List.of(),
                                 "the group has read up to an open transaction, which holds back "
                                         + DisplayText.records(totalLag(blocked))
@@ -153,7 +154,7 @@ final class GroupLagFindings {
     private Finding unknownBoundsFinding() {
         withoutBounds.sort(Comparator.comparing(PartitionLag::name));
         return Finding.of(
-                        FindingCode.GROUP_PARTITIONS_UNAVAILABLE,
+                        HealthCode.GROUP_PARTITIONS_UNAVAILABLE,
                         List.of(),
                         "the end offset of "
                                 + DisplayText.abbreviatedList(
@@ -167,7 +168,7 @@ final class GroupLagFindings {
     private Finding skipFinding() {
         var first = skips.getFirst();
         return Finding.of(
-                        FindingCode.GROUP_RECORDS_REMOVED,
+                        HealthCode.GROUP_RECORDS_REMOVED,
                         List.of(),
                         "records were removed before the group committed them: "
                                 + DisplayText.abbreviatedList(
@@ -188,7 +189,7 @@ final class GroupLagFindings {
     private Finding unownedFinding() {
         var finding =
                 Finding.of(
-                                FindingCode.GROUP_LAG_WITHOUT_CONSUMER,
+                                HealthCode.GROUP_LAG_WITHOUT_CONSUMER,
                                 List.of(),
                                 describeLag(unowned)
                                         + "; no member owns "
@@ -217,7 +218,7 @@ final class GroupLagFindings {
                         .orElse(0);
         var finding =
                 Finding.of(
-                                FindingCode.GROUP_LAG,
+                                HealthCode.GROUP_LAG,
                                 List.of(),
                                 describeLag(lagging) + lastCommit(commitAgeMs))
                         .withMeasure(Measure.RECORDS, totalLag(lagging))

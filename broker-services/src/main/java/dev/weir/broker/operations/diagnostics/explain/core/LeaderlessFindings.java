@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.operations.diagnostics.explain.core;
 
+import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.common.text.DisplayText;
 
 import java.util.ArrayList;
@@ -45,7 +46,7 @@ public final class LeaderlessFindings {
         }
         if (!complete.isEmpty() && down.isEmpty()) {
             return Finding.of(
-                            FindingCode.NO_LEADER_ONE_NEEDED,
+                            HealthCode.NO_LEADER_ONE_NEEDED,
                             sorted(complete),
                             "the partition has no leader, so it cannot be written or read: every"
                                     + " replica that had all acknowledged records ("
@@ -55,7 +56,7 @@ public final class LeaderlessFindings {
         }
         if (!complete.isEmpty()) {
             return Finding.of(
-                            FindingCode.NO_LEADER_ONE_NEEDED,
+                            HealthCode.NO_LEADER_ONE_NEEDED,
                             sorted(complete),
                             "the partition has no leader, so it cannot be written or read: only "
                                     + DisplayText.anyOf(complete)
@@ -73,7 +74,7 @@ public final class LeaderlessFindings {
         }
         if (!state.recovering().isEmpty()) {
             return Finding.of(
-                            FindingCode.NO_LEADER_ALL_NEEDED,
+                            HealthCode.NO_LEADER_ALL_NEEDED,
                             sorted(state.recovering()),
                             "the partition has no leader, so it cannot be written or read: "
                                     + DisplayText.nodes(state.recovering())
@@ -95,7 +96,7 @@ public final class LeaderlessFindings {
                                             + salvageHint);
         }
         return Finding.of(
-                        FindingCode.NO_LEADER_NONE_COMPLETE,
+                        HealthCode.NO_LEADER_NONE_COMPLETE,
                         List.of(),
                         "the partition has no leader, so it cannot be written or read: no replica"
                                 + " is known to have all acknowledged records")
@@ -108,7 +109,7 @@ public final class LeaderlessFindings {
 
     private static Finding tornTail(List<Integer> torn, List<Integer> down, String uncleanCommand) {
         return Finding.of(
-                        FindingCode.NO_LEADER_ONE_NEEDED,
+                        HealthCode.NO_LEADER_ONE_NEEDED,
                         sorted(down),
                         "the partition has no leader, so it cannot be written or read: a crash left"
                                 + " invalid data at the end of the log on "

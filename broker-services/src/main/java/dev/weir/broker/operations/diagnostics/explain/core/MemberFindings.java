@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.operations.diagnostics.explain.core;
 
+import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.operations.diagnostics.explain.core.Finding.Measure;
 import dev.weir.broker.service.group.core.GroupSnapshot.Member;
 import dev.weir.broker.service.group.core.MemberState;
@@ -34,7 +35,7 @@ final class MemberFindings {
                         facts,
                         disconnected,
                         Finding.of(
-                                        FindingCode.GROUP_MEMBERS_DISCONNECTED,
+                                        HealthCode.GROUP_MEMBERS_DISCONNECTED,
                                         List.of(),
                                         names(disconnected)
                                                 + (disconnected.size() == 1 ? " has" : " have")
@@ -84,7 +85,7 @@ final class MemberFindings {
                         facts,
                         revoking,
                         Finding.of(
-                                        FindingCode.GROUP_PARTITIONS_REVOKING,
+                                        HealthCode.GROUP_PARTITIONS_REVOKING,
                                         List.of(),
                                         DisplayText.abbreviatedList(revokedPartitions)
                                                 + (revokedPartitions.size() == 1 ? " is" : " are")
@@ -121,7 +122,7 @@ final class MemberFindings {
         }
         return Optional.of(
                 Finding.of(
-                                FindingCode.GROUP_TOPICS_MISSING,
+                                HealthCode.GROUP_TOPICS_MISSING,
                                 List.of(),
                                 "no topic matches "
                                         + DisplayText.abbreviatedList(
@@ -152,7 +153,7 @@ final class MemberFindings {
         }
         return Optional.of(
                 Finding.of(
-                                FindingCode.GROUP_MEMBERS_STANDBY,
+                                HealthCode.GROUP_MEMBERS_STANDBY,
                                 List.of(),
                                 names(idle)
                                         + (idle.size() == 1 ? " has" : " have")

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.operations.diagnostics.explain.core;
 
+import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.operations.diagnostics.explain.core.Finding.Measure;
 import dev.weir.common.text.DisplayText;
 import dev.weir.replica.core.status.ReplicaDiagnostics;
@@ -45,7 +46,7 @@ final class OpenTransactionFindings {
     private static Finding of(ReplicaDiagnostics report, BlockingTransaction transaction) {
         var finding =
                 Finding.of(
-                                FindingCode.TRANSACTION_OPEN,
+                                HealthCode.TRANSACTION_OPEN,
                                 List.of(),
                                 "readers of committed records wait at offset %d for the transaction of %s, which has been open for %s"
                                                 .formatted(

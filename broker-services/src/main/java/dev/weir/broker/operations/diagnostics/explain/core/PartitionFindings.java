@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.operations.diagnostics.explain.core;
 
+import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.operations.diagnostics.explain.core.Finding.Measure;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.text.DisplayText;
@@ -38,7 +39,7 @@ public final class PartitionFindings {
         if (findings.isEmpty()
                 && !OpenTransactionFindings.isOverdue(facts)
                 && reassignment
-                        .filter(each -> each.code() == FindingCode.REASSIGNMENT_BLOCKED)
+                        .filter(each -> each.code() == HealthCode.REASSIGNMENT_BLOCKED)
                         .isEmpty()) {
             findings.add(healthy(facts));
         }
@@ -69,8 +70,8 @@ public final class PartitionFindings {
     /// A replica that a reassignment has added is expected to be behind.
     private static boolean isNormalCatchUp(PartitionFacts facts, int node, Finding finding) {
         return facts.state().addedReplicas().contains(node)
-                && (finding.code() == FindingCode.REPLICA_CATCHING_UP
-                        || finding.code() == FindingCode.REPLICA_JOINING);
+                && (finding.code() == HealthCode.REPLICA_CATCHING_UP
+                        || finding.code() == HealthCode.REPLICA_JOINING);
     }
 
     private static void addLeaderFindings(PartitionFacts facts, List<Finding> findings) {
@@ -113,7 +114,7 @@ public final class PartitionFindings {
             replicas = ", all " + state.replicationFactor() + " replicas are in sync";
         }
         return Finding.of(
-                FindingCode.HEALTHY,
+                HealthCode.HEALTHY,
                 List.of(),
                 DisplayText.nodes(List.of(state.leader().orElseThrow()))
                         + " is the leader"
@@ -123,7 +124,7 @@ public final class PartitionFindings {
 
     private static Finding noController() {
         return Finding.of(
-                        FindingCode.NO_CONTROLLER,
+                        HealthCode.NO_CONTROLLER,
                         List.of(),
                         "there is no active controller: leader elections and ISR changes are"
                             + " blocked until a majority of the voters is running and connected")
@@ -133,7 +134,7 @@ public final class PartitionFindings {
 
     private static Finding leaderUnresponsive(int leader, String address, String cause) {
         return Finding.of(
-                        FindingCode.LEADER_UNRESPONSIVE,
+                        HealthCode.LEADER_UNRESPONSIVE,
                         List.of(leader),
                         "node "
                                 + leader
@@ -156,7 +157,7 @@ public final class PartitionFindings {
 
     private static Finding diskSaturated(int leader, FlushActivity flushes) {
         return Finding.of(
-                        FindingCode.DISK_SATURATED,
+                        HealthCode.DISK_SATURATED,
                         List.of(leader),
                         "a disk of the leader, node %d, is a bottleneck: in the last %s, %s slow flushes took %s on average"
                                 .formatted(
@@ -173,7 +174,7 @@ public final class PartitionFindings {
 
     private static Finding clockUnreliable(int leader, String warning) {
         return Finding.of(
-                        FindingCode.CLOCK_UNRELIABLE,
+                        HealthCode.CLOCK_UNRELIABLE,
                         List.of(leader),
                         "time-based retention is suspended on the leader, node "
                                 + leader
@@ -199,7 +200,7 @@ public final class PartitionFindings {
 
     static Finding directoryOffline(int leader) {
         return Finding.of(
-                        FindingCode.LOG_DIR_OFFLINE,
+                        HealthCode.LOG_DIR_OFFLINE,
                         List.of(leader),
                         "the data directory of the leader, node "
                                 + leader
@@ -215,7 +216,7 @@ public final class PartitionFindings {
 
     private static Finding directoryFull(int leader) {
         return Finding.of(
-                        FindingCode.LOG_DIR_FULL,
+                        HealthCode.LOG_DIR_FULL,
                         List.of(leader),
                         "the disk of the leader, node "
                                 + leader
@@ -229,12 +230,12 @@ public final class PartitionFindings {
         var prefix = "some records on the disk of the leader, node " + leader + ", are corrupt; ";
         return facts.state().isr().size() > 1
                 ? Finding.of(
-                                FindingCode.RECORD_CORRUPT,
+                                HealthCode.RECORD_CORRUPT,
                                 List.of(leader),
                                 prefix + "they are served and repaired from another replica")
                         .withAdvice("check that disk, which may be failing")
                 : Finding.of(
-                                FindingCode.RECORD_CORRUPT,
+                                HealthCode.RECORD_CORRUPT,
                                 List.of(leader),
                                 prefix
                                         + "no other replica is in sync to repair them, so reading"
@@ -253,7 +254,7 @@ public final class PartitionFindings {
     private static Finding highWatermarkNotReady(
             int leader, ReplicaDiagnostics report, long epochStart) {
         return Finding.of(
-                        FindingCode.HIGH_WATERMARK_NOT_READY,
+                        HealthCode.HIGH_WATERMARK_NOT_READY,
                         List.of(leader),
                         "node "
                                 + leader
@@ -272,7 +273,7 @@ public final class PartitionFindings {
         var minimum = facts.setting(ConfigKeys.MIN_INSYNC_REPLICAS);
         var finding =
                 Finding.of(
-                                FindingCode.NOT_ENOUGH_REPLICAS,
+                                HealthCode.NOT_ENOUGH_REPLICAS,
                                 facts.outOfSync(),
                                 "writes with acks=all are rejected, and no records are committed: "
                                         + inSync
@@ -336,7 +337,7 @@ public final class PartitionFindings {
         int leader = facts.state().leader().orElseThrow();
         var finding =
                 Finding.of(
-                                FindingCode.HIGH_WATERMARK_HELD_BACK,
+                                HealthCode.HIGH_WATERMARK_HELD_BACK,
                                 List.of(leader),
                                 describeUncommitted(report)
                                         + " for the disk of the leader, node "
@@ -365,7 +366,7 @@ public final class PartitionFindings {
             cause = "which is lagging";
         }
         return Finding.of(
-                        FindingCode.HIGH_WATERMARK_HELD_BACK,
+                        HealthCode.HIGH_WATERMARK_HELD_BACK,
                         List.of(node),
                         describeUncommitted(report)
                                 + " for node "

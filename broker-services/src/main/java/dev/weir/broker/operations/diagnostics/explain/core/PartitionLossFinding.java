@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.operations.diagnostics.explain.core;
 
+import dev.weir.broker.foundation.problem.core.HealthCode;
+
 import java.util.List;
 import java.util.Optional;
 
@@ -21,7 +23,7 @@ public final class PartitionLossFinding {
                         .formatted(facts.topic().name(), facts.partition(), epoch);
         return Optional.of(
                 Finding.of(
-                                FindingCode.POSSIBLE_DATA_LOSS,
+                                HealthCode.POSSIBLE_DATA_LOSS,
                                 List.of(),
                                 "acknowledged records may be missing: leader epoch "
                                         + epoch

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.operations.diagnostics.explain.core;
 
+import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.controller.core.ReassignmentStage;
@@ -126,7 +127,7 @@ public final class ReassignmentFindings {
         var blocker = blocker(facts.image(), id, facts.isLeaderCorrupt());
         if (blocker.isPresent()) {
             return Finding.of(
-                            FindingCode.REASSIGNMENT_BLOCKED,
+                            HealthCode.REASSIGNMENT_BLOCKED,
                             blocker.get().nodes(),
                             summary + "; it is blocked, because " + blocker.get().cause())
                     .withAdvice(blocker.get().advice())
@@ -143,7 +144,7 @@ public final class ReassignmentFindings {
                     default -> "the controller to complete it";
                 };
         return Finding.of(
-                        FindingCode.REASSIGNING, receiving, summary + "; it waits for " + condition)
+                        HealthCode.REASSIGNING, receiving, summary + "; it waits for " + condition)
                 .withCommand(LIST_COMMAND);
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.operations.diagnostics.explain.core;
 
+import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.operations.diagnostics.explain.core.Finding.Measure;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.text.DisplayText;
@@ -42,7 +43,7 @@ public final class RecordFindings {
             case OffsetInspection.Control _ ->
                     List.of(
                             Finding.of(
-                                    FindingCode.RECORD_IS_CONTROL,
+                                    HealthCode.RECORD_IS_CONTROL,
                                     List.of(),
                                     offsetText
                                             + " is in a control batch, which marks the end of a"
@@ -60,7 +61,7 @@ public final class RecordFindings {
             case OffsetInspection.Unwritten(long end) ->
                     List.of(
                             Finding.of(
-                                            FindingCode.RECORD_NOT_WRITTEN,
+                                            HealthCode.RECORD_NOT_WRITTEN,
                                             List.of(),
                                             "nothing has been written at "
                                                     + offsetText
@@ -74,7 +75,7 @@ public final class RecordFindings {
             case OffsetInspection.Remote(String failure) ->
                     List.of(
                             Finding.of(
-                                            FindingCode.RECORD_NOT_DOWNLOADED,
+                                            HealthCode.RECORD_NOT_DOWNLOADED,
                                             List.of(),
                                             offsetText
                                                     + " is only in tiered storage, and was not"
@@ -95,7 +96,7 @@ public final class RecordFindings {
 
     private static Finding readable(String offsetText, OffsetInspection.BatchHeader batch) {
         return Finding.of(
-                FindingCode.RECORD_READABLE,
+                HealthCode.RECORD_READABLE,
                 List.of(),
                 offsetText
                         + " is committed and visible to consumers; it was written in a batch of "
@@ -106,7 +107,7 @@ public final class RecordFindings {
 
     private static Finding aborted(String offsetText, long markerOffset) {
         return Finding.of(
-                        FindingCode.RECORD_ABORTED,
+                        HealthCode.RECORD_ABORTED,
                         List.of(),
                         offsetText
                                 + " belongs to a transaction that was aborted at offset "
@@ -121,7 +122,7 @@ public final class RecordFindings {
         var findings = new ArrayList<Finding>();
         findings.add(
                 Finding.of(
-                                FindingCode.RECORD_NOT_STABLE,
+                                HealthCode.RECORD_NOT_STABLE,
                                 List.of(),
                                 offsetText
                                         + " is replicated, but readers of committed records do not"
@@ -149,7 +150,7 @@ public final class RecordFindings {
         var findings = new ArrayList<Finding>();
         findings.add(
                 Finding.of(
-                                FindingCode.RECORD_NOT_COMMITTED,
+                                HealthCode.RECORD_NOT_COMMITTED,
                                 awaitedNodes,
                                 "offset "
                                         + offset
@@ -182,14 +183,14 @@ public final class RecordFindings {
                         + " compacted earlier; the log continues at offset "
                         + next
                         + " or above";
-        return Finding.of(FindingCode.RECORD_MISSING, List.of(), text)
+        return Finding.of(HealthCode.RECORD_MISSING, List.of(), text)
                 .withSettings(List.of(facts.setting(ConfigKeys.CLEANUP_POLICY)))
                 .withMeasure(Measure.OFFSET, next);
     }
 
     private static Finding compacted(PartitionFacts facts, String offsetText, long next) {
         return Finding.of(
-                        FindingCode.RECORD_COMPACTED,
+                        HealthCode.RECORD_COMPACTED,
                         List.of(),
                         "compaction removed "
                                 + offsetText
@@ -204,7 +205,7 @@ public final class RecordFindings {
     private static Finding deleted(PartitionFacts facts, String offsetText, long start) {
         long end = facts.state().deleted().endOffset();
         return Finding.of(
-                        FindingCode.RECORD_DELETED,
+                        HealthCode.RECORD_DELETED,
                         List.of(),
                         offsetText
                                 + " was deleted by a request to delete all records below offset "
@@ -226,7 +227,7 @@ public final class RecordFindings {
                                 + " 0, or in seconds instead of milliseconds, counts as decades"
                                 + " old";
         return Finding.of(
-                        FindingCode.RECORD_REMOVED,
+                        HealthCode.RECORD_REMOVED,
                         List.of(),
                         offsetText
                                 + " was removed by retention: the log starts at offset "
@@ -251,7 +252,7 @@ public final class RecordFindings {
 
     private static Finding undecodable(String offsetText, long next) {
         return Finding.of(
-                        FindingCode.RECORD_CORRUPT,
+                        HealthCode.RECORD_CORRUPT,
                         List.of(),
                         "the batch that contains "
                                 + offsetText
@@ -265,7 +266,7 @@ public final class RecordFindings {
         int leader = facts.state().leader().orElseThrow();
         boolean isOnlyReplica = facts.state().isr().size() == 1;
         return Finding.of(
-                        FindingCode.RECORD_CORRUPT,
+                        HealthCode.RECORD_CORRUPT,
                         List.of(leader),
                         "the data at "
                                 + offsetText

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.operations.diagnostics.explain.core;
 
+import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.operations.diagnostics.explain.core.Finding.Measure;
 import dev.weir.common.text.DisplayText;
 import dev.weir.replica.core.status.ReplicaDiagnostics;
@@ -44,7 +45,7 @@ final class ReplicaFindings {
         if (broker == null) {
             return Optional.of(
                     nodeFinding(
-                                    FindingCode.REPLICA_UNREGISTERED,
+                                    HealthCode.REPLICA_UNREGISTERED,
                                     node,
                                     "is not registered in the cluster: it was removed or has never"
                                             + " started")
@@ -53,7 +54,7 @@ final class ReplicaFindings {
         if (broker.failedDirectories().contains(facts.state().directoryOf(node))) {
             return Optional.of(
                     nodeFinding(
-                                    FindingCode.REPLICA_DIRECTORY_FAILED,
+                                    HealthCode.REPLICA_DIRECTORY_FAILED,
                                     node,
                                     "is not using the data directory of its replica, which had an"
                                             + " I/O error or is missing")
@@ -68,7 +69,7 @@ final class ReplicaFindings {
         if (broker.isShuttingDown()) {
             return Optional.of(
                     nodeFinding(
-                                    FindingCode.REPLICA_STOPPED,
+                                    HealthCode.REPLICA_STOPPED,
                                     node,
                                     broker.isFenced()
                                             ? "was shut down cleanly"
@@ -78,7 +79,7 @@ final class ReplicaFindings {
         if (broker.isFenced()) {
             return Optional.of(
                     nodeFinding(
-                                    FindingCode.REPLICA_FENCED,
+                                    HealthCode.REPLICA_FENCED,
                                     node,
                                     "is fenced because the controller is not receiving its"
                                             + " heartbeats: it is down, hung, disconnected or still"
@@ -94,7 +95,7 @@ final class ReplicaFindings {
         var state = facts.state();
         if (state.isr().contains(node) || state.elr().contains(node)) {
             return nodeFinding(
-                            FindingCode.REPLICA_UNUSABLE,
+                            HealthCode.REPLICA_UNUSABLE,
                             node,
                             "is running and eligible to lead: it is about to be elected, or cannot"
                                     + " open its replica")
@@ -113,12 +114,12 @@ final class ReplicaFindings {
         }
         return state.recovering().contains(node)
                 ? nodeFinding(
-                        FindingCode.REPLICA_RECOVERING,
+                        HealthCode.REPLICA_RECOVERING,
                         node,
                         "is running; the controller is waiting for its log end offset or for the"
                                 + " other replicas")
                 : nodeFinding(
-                        FindingCode.REPLICA_INCOMPLETE,
+                        HealthCode.REPLICA_INCOMPLETE,
                         node,
                         "is running but is not eligible to lead, because it may lack acknowledged"
                                 + " records");
@@ -128,7 +129,7 @@ final class ReplicaFindings {
 
     private static Finding progressUnknown(int node) {
         return nodeFinding(
-                FindingCode.REPLICA_CATCHING_UP,
+                HealthCode.REPLICA_CATCHING_UP,
                 node,
                 "is running but is not in sync; its lag is unknown because the leader did not"
                         + " respond");
@@ -146,13 +147,13 @@ final class ReplicaFindings {
         if (facts.isLeaderCorrupt()) {
             // The leader ends the session at the corrupt batch, which looks like a network fault.
             return nodeFinding(
-                    FindingCode.REPLICA_CATCHING_UP,
+                    HealthCode.REPLICA_CATCHING_UP,
                     node,
                     "is not in sync, and cannot copy the leader's corrupt records");
         }
         if (!replica.hasSession()) {
             return nodeFinding(
-                            FindingCode.REPLICA_WITHOUT_SESSION,
+                            HealthCode.REPLICA_WITHOUT_SESSION,
                             node,
                             "is running but is not replicating from node "
                                     + facts.state().leader().orElseThrow()
@@ -168,7 +169,7 @@ final class ReplicaFindings {
         var end = replica.end(report.durability());
         if (end.isEmpty()) {
             return nodeFinding(
-                            FindingCode.REPLICA_CATCHING_UP,
+                            HealthCode.REPLICA_CATCHING_UP,
                             node,
                             "has started replicating but has not reported its log end offset yet")
                     .withAdvice(
@@ -178,14 +179,14 @@ final class ReplicaFindings {
         }
         if (end.getAsLong() >= report.highWatermark()) {
             return nodeFinding(
-                    FindingCode.REPLICA_JOINING,
+                    HealthCode.REPLICA_JOINING,
                     node,
                     "has all committed records and will rejoin the ISR as soon as the controller"
                             + " confirms it");
         }
         long missing = report.logEndOffset() - end.getAsLong();
         return nodeFinding(
-                        FindingCode.REPLICA_CATCHING_UP,
+                        HealthCode.REPLICA_CATCHING_UP,
                         node,
                         "is catching up: it lacks "
                                 + DisplayText.records(missing)
@@ -201,7 +202,7 @@ final class ReplicaFindings {
 
     private static Finding quarantining(int node, long offset) {
         return nodeFinding(
-                        FindingCode.REPLICA_CATCHING_UP,
+                        HealthCode.REPLICA_CATCHING_UP,
                         node,
                         "must move its records from offset "
                                 + offset
@@ -219,7 +220,7 @@ final class ReplicaFindings {
         int leader = facts.state().leader().orElseThrow();
         var finding =
                 nodeFinding(
-                                FindingCode.REPLICA_AHEAD,
+                                HealthCode.REPLICA_AHEAD,
                                 node,
                                 "has committed records from offset "
                                         + offset
@@ -245,7 +246,7 @@ final class ReplicaFindings {
                                 + " --unclean");
     }
 
-    private static Finding nodeFinding(FindingCode code, int node, String description) {
+    private static Finding nodeFinding(HealthCode code, int node, String description) {
         return Finding.of(code, List.of(node), "node " + node + " " + description);
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.operations.diagnostics.explain.core;
 
+import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.operations.diagnostics.explain.core.Finding.Measure;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.Limit;
@@ -62,7 +63,7 @@ public record ShareGroupFindings(
         if (!unknown.isEmpty()) {
             findings.add(
                     finding(
-                            FindingCode.GROUP_PARTITIONS_UNAVAILABLE,
+                            HealthCode.GROUP_PARTITIONS_UNAVAILABLE,
                             "the backlog of "
                                     + names(unknown)
                                     + " is unknown: the group has not started there, or the leader"
@@ -73,7 +74,7 @@ public record ShareGroupFindings(
         if (findings.isEmpty()) {
             findings.add(
                     finding(
-                            FindingCode.GROUP_HEALTHY,
+                            HealthCode.GROUP_HEALTHY,
                             "the share group has finished all records of "
                                     + DisplayText.partitions(group.partitions().size())
                                     + (hasHiddenTopics
@@ -100,22 +101,20 @@ public record ShareGroupFindings(
         return switch (record.state()) {
             case NOT_STARTED ->
                     finding(
-                            FindingCode.SHARE_RECORD_NOT_REACHED,
+                            HealthCode.SHARE_RECORD_NOT_REACHED,
                             "the group has not started to read this partition");
             case NOT_ADMITTED ->
-                    finding(
-                            FindingCode.SHARE_RECORD_NOT_REACHED,
-                            "the group has not read this far");
+                    finding(HealthCode.SHARE_RECORD_NOT_REACHED, "the group has not read this far");
             case AVAILABLE ->
                     finding(
-                            FindingCode.SHARE_RECORD_AVAILABLE,
+                            HealthCode.SHARE_RECORD_AVAILABLE,
                             "the record is ready for delivery "
                                     + (count + 1)
                                     + ", and waits for a member to request it");
             case BLOCKED -> {
                 long offset = record.blockingOffset().orElseThrow();
                 yield finding(
-                                FindingCode.SHARE_RECORD_BLOCKED,
+                                HealthCode.SHARE_RECORD_BLOCKED,
                                 "the record waits for offset "
                                         + offset
                                         + ", which has the same key")
@@ -123,7 +122,7 @@ public record ShareGroupFindings(
             }
             case ACQUIRED ->
                     finding(
-                                    FindingCode.SHARE_RECORD_ACQUIRED,
+                                    HealthCode.SHARE_RECORD_ACQUIRED,
                                     "member %s holds delivery %d; its lock expires in %s"
                                             .formatted(
                                                     DisplayText.shellQuote(record.memberId()),
@@ -132,17 +131,17 @@ public record ShareGroupFindings(
                             .withMeasure(Measure.DURATION_MS, record.remainingMs());
             case DELAYED ->
                     finding(
-                                    FindingCode.SHARE_RECORD_DELAYED,
+                                    HealthCode.SHARE_RECORD_DELAYED,
                                     "the record was released; delivery %d is possible in %s"
                                             .formatted(count + 1, remaining))
                             .withMeasure(Measure.DURATION_MS, record.remainingMs());
             case ARCHIVING ->
                     finding(
-                            FindingCode.SHARE_RECORD_ARCHIVING,
+                            HealthCode.SHARE_RECORD_ARCHIVING,
                             "the record was given up, and waits for the dead-letter topic");
             case FINISHED ->
                     finding(
-                            FindingCode.SHARE_RECORD_FINISHED,
+                            HealthCode.SHARE_RECORD_FINISHED,
                             "the record was accepted, given up, filtered out or removed, or"
                                 + " precedes the group's start; the group does not store which");
         };
@@ -167,7 +166,7 @@ public record ShareGroupFindings(
             var command = DisplayText.command("weir explain partition", first.topic());
             findings.add(
                     finding(
-                                    FindingCode.GROUP_PARTITIONS_UNAVAILABLE,
+                                    HealthCode.GROUP_PARTITIONS_UNAVAILABLE,
                                     "cannot read " + names(unreadable) + ": " + first.scanFailure())
                             .withCommand(command + " " + first.id().partition()));
         }
@@ -179,7 +178,7 @@ public record ShareGroupFindings(
         }
         if (group.members().isEmpty()) {
             findings.add(
-                    finding(FindingCode.SHARE_NO_MEMBERS, "the share group has no members")
+                    finding(HealthCode.SHARE_NO_MEMBERS, "the share group has no members")
                             .withAdvice("start a worker; it will receive the unfinished records"));
         }
         return findings;
@@ -202,7 +201,7 @@ public record ShareGroupFindings(
                                 names(List.of(first)));
         var giveUp = giveUpCommand(group.name(), first.topic(), first.id().partition(), offset);
         return Optional.of(
-                finding(FindingCode.SHARE_RECORDS_FAILING, cause)
+                finding(HealthCode.SHARE_RECORDS_FAILING, cause)
                         .withAdvice(
                                 "the group keeps retrying; fix the handler, set a dead-letter"
                                         + " topic, or give up the record with: "
@@ -224,7 +223,7 @@ public record ShareGroupFindings(
                                 names(List.of(first)),
                                 expiryWarning(first).orElseThrow());
         return Optional.of(
-                finding(FindingCode.GROUP_RECORDS_EXPIRING, cause)
+                finding(HealthCode.GROUP_RECORDS_EXPIRING, cause)
                         .withAdvice("process them, or raise the topic's retention"));
     }
 
@@ -241,7 +240,7 @@ public record ShareGroupFindings(
                                 names(partitions),
                                 deadLetterTopic.isEmpty() ? "" : " to " + deadLetterTopic,
                                 partitions.getFirst().deadLetterFailure());
-        return finding(FindingCode.SHARE_DEAD_LETTERS_FAILING, cause)
+        return finding(HealthCode.SHARE_DEAD_LETTERS_FAILING, cause)
                 .withAdvice("remove the cause; the group keeps the records and retries")
                 .withMeasure(Measure.RECORDS, records);
     }
@@ -278,14 +277,14 @@ public record ShareGroupFindings(
 
     private static Finding paused(String partitions, String cause) {
         return finding(
-                FindingCode.SHARE_LIMIT_REACHED,
+                HealthCode.SHARE_LIMIT_REACHED,
                 "new records of " + partitions + " are held back: " + cause);
     }
 
     private Optional<Finding> removed() {
         long records = sum(this::removedRecords);
         var cause = "up to " + DisplayText.records(records) + " left the log unfinished";
-        return counted(FindingCode.GROUP_RECORDS_REMOVED, records, cause)
+        return counted(HealthCode.GROUP_RECORDS_REMOVED, records, cause)
                 .map(
                         finding ->
                                 finding.withAdvice(
@@ -310,7 +309,7 @@ public record ShareGroupFindings(
                             return backlog == null ? each.counts().unfinished() : backlog.lag();
                         });
         return counted(
-                FindingCode.SHARE_BACKLOG,
+                HealthCode.SHARE_BACKLOG,
                 records,
                 "%s to finish, including %d acquired, %d delayed and %d blocked by their key"
                         .formatted(
@@ -324,7 +323,7 @@ public record ShareGroupFindings(
         long copied = sum(each -> each.totals().deadLettered());
         long discarded = sum(each -> each.totals().discarded());
         return counted(
-                        FindingCode.SHARE_RECORDS_GIVEN_UP,
+                        HealthCode.SHARE_RECORDS_GIVEN_UP,
                         copied + discarded,
                         "the group has given up %s: %d with a dead letter, and %d without"
                                 .formatted(
@@ -353,13 +352,13 @@ public record ShareGroupFindings(
                         .toList());
     }
 
-    private static Optional<Finding> counted(FindingCode code, long records, String cause) {
+    private static Optional<Finding> counted(HealthCode code, long records, String cause) {
         return records == 0
                 ? Optional.empty()
                 : Optional.of(finding(code, cause).withMeasure(Measure.RECORDS, records));
     }
 
-    private static Finding finding(FindingCode code, String cause) {
+    private static Finding finding(HealthCode code, String cause) {
         return Finding.of(code, List.of(), cause);
     }
 }

@@ -12,11 +12,11 @@ import dev.weir.api.v1.PartitionDescription;
 import dev.weir.api.v1.RemoteLogDescription;
 import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.foundation.net.TopicRefs;
+import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.operations.diagnostics.explain.core.EffectiveSetting;
 import dev.weir.broker.operations.diagnostics.explain.core.Finding;
 import dev.weir.broker.operations.diagnostics.explain.core.Finding.Measure;
-import dev.weir.broker.operations.diagnostics.explain.core.FindingCode;
 import dev.weir.broker.operations.diagnostics.explain.model.GroupExplanation;
 import dev.weir.broker.operations.diagnostics.explain.model.PartitionExplanation;
 import dev.weir.broker.operations.diagnostics.explain.model.PartitionExplanation.LeaderLog;
@@ -237,7 +237,7 @@ public final class ExplainCodec {
             value.ifPresent(present -> measures.put(measure, present));
         }
         return new Finding(
-                constant("FINDING_CODE_", message.getCode(), FindingCode.UNSPECIFIED),
+                constant("FINDING_CODE_", message.getCode(), HealthCode.UNSPECIFIED),
                 message.getNodesList(),
                 message.getCause(),
                 message.getAdvice(),

@@ -50,7 +50,7 @@ final class AddressFindings {
 
     private static ClusterFinding duplicate(
             String address, List<Integer> nodes, Listener listener) {
-        return ClusterFinding.broken(
+        return ClusterFinding.of(
                         HealthCode.DUPLICATE_ADDRESS,
                         Subject.cluster(),
                         DisplayText.capitalize(DisplayText.nodes(nodes))
@@ -100,7 +100,7 @@ final class AddressFindings {
                                                 + " at "
                                                 + address(each, Listener.INTERNAL))
                         .toList();
-        return ClusterFinding.degraded(
+        return ClusterFinding.of(
                 HealthCode.NODE_UNREACHABLE,
                 Subject.node(nodeId),
                 "Node " + nodeId + " cannot reach any other node",
@@ -118,7 +118,7 @@ final class AddressFindings {
                 address.isLoopback()
                         && facts.unfenced().stream()
                                 .anyMatch(each -> !address(each, Listener.INTERNAL).isLoopback());
-        return ClusterFinding.degraded(
+        return ClusterFinding.of(
                 HealthCode.NODE_UNREACHABLE,
                 Subject.node(node.nodeId()),
                 "Node %d does not respond to %s at %s"
@@ -138,7 +138,7 @@ final class AddressFindings {
             var observers = observersByTarget.get(node.nodeId());
             if (observers != null && observers.size() >= facts.unfenced().size() - 1) {
                 findings.add(
-                        ClusterFinding.degraded(
+                        ClusterFinding.of(
                                 HealthCode.CLIENT_ADDRESS_UNREACHABLE,
                                 Subject.node(node.nodeId()),
                                 "Node %d accepts no connections at its client address %s"

@@ -56,7 +56,7 @@ record BlockedReassignmentFindings(int blocked, List<ClusterFinding> findings) {
                         : "The reassignments of %s are blocked, %s among them"
                                 .formatted(DisplayText.partitions(partitions.size()), name);
         var finding =
-                ClusterFinding.degraded(
+                ClusterFinding.of(
                         HealthCode.REASSIGNMENTS_BLOCKED,
                         ClusterFinding.Subject.topic(topic),
                         title,

@@ -53,12 +53,8 @@ public record ClusterFinding(
         }
     }
 
-    static ClusterFinding broken(HealthCode code, Subject subject, String title, String detail) {
-        return new ClusterFinding(code, Severity.BROKEN, true, subject, title, detail, "", 0);
-    }
-
-    static ClusterFinding degraded(HealthCode code, Subject subject, String title, String detail) {
-        return new ClusterFinding(code, Severity.DEGRADED, true, subject, title, detail, "", 0);
+    static ClusterFinding of(HealthCode code, Subject subject, String title, String detail) {
+        return new ClusterFinding(code, code.severity(), true, subject, title, detail, "", 0);
     }
 
     ClusterFinding selfHealing() {

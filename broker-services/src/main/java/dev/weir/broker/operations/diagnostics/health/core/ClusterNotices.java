@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.operations.diagnostics.health.core;
 
+import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.operations.diagnostics.explain.core.ReassignmentFindings;
 import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.image.BrokerState;
@@ -26,7 +27,7 @@ final class ClusterNotices {
         if (runningReassignments > 0) {
             notices.add(
                     new ClusterNotice(
-                            ClusterNotice.Code.REASSIGNMENTS_RUNNING,
+                            HealthCode.REASSIGNMENTS_RUNNING,
                             DisplayText.partitions(runningReassignments)
                                     + (runningReassignments == 1 ? " is" : " are")
                                     + " being reassigned",
@@ -42,7 +43,7 @@ final class ClusterNotices {
             } else if (membership == BrokerMembership.DECOMMISSIONED && !broker.isFenced()) {
                 notices.add(
                         new ClusterNotice(
-                                ClusterNotice.Code.NODE_DECOMMISSIONED,
+                                HealthCode.NODE_DECOMMISSIONED,
                                 "Node " + node + " is decommissioned and can be switched off",
                                 "It is removed from the cluster as soon as it stops.",
                                 ""));
@@ -65,7 +66,7 @@ final class ClusterNotices {
         var command = "weir cluster decommission " + node;
         if (replicas > 0 && withoutTarget == 0) {
             return new ClusterNotice(
-                    ClusterNotice.Code.NODE_DECOMMISSIONING,
+                    HealthCode.NODE_DECOMMISSIONING,
                     "Node " + node + " is being decommissioned",
                     "It still has replicas of "
                             + DisplayText.partitions(replicas)
@@ -73,7 +74,7 @@ final class ClusterNotices {
                     command);
         }
         return new ClusterNotice(
-                ClusterNotice.Code.DECOMMISSION_UNFINISHED,
+                HealthCode.DECOMMISSION_UNFINISHED,
                 "The decommission of node " + node + " is not finished",
                 (withoutTarget == 0
                                 ? "The node has no replicas left."
@@ -100,7 +101,7 @@ final class ClusterNotices {
                         .collect(Collectors.joining(","));
         return Optional.of(
                 new ClusterNotice(
-                        ClusterNotice.Code.NODES_NOT_LISTED,
+                        HealthCode.NODES_NOT_LISTED,
                         "The configuration of node %d does not list %s"
                                 .formatted(
                                         facts.nodeId(),
@@ -123,7 +124,7 @@ final class ClusterNotices {
         }
         return Optional.of(
                 new ClusterNotice(
-                        ClusterNotice.Code.UPGRADE_NOT_FINALIZED,
+                        HealthCode.UPGRADE_NOT_FINALIZED,
                         "All nodes support feature level %d, but the cluster is at level %d"
                                 .formatted(supported, level),
                         "Finalizing the upgrade enables the new features. Afterwards, older"

@@ -2,6 +2,7 @@
 package dev.weir.broker.operations.diagnostics.health.core;
 
 import dev.weir.broker.foundation.problem.core.HealthCode;
+import dev.weir.broker.foundation.problem.core.HealthCode.Trait;
 import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.broker.operations.diagnostics.health.core.ClusterFinding.Subject;
 import dev.weir.broker.operations.diagnostics.health.core.ClusterHealth.Status;
@@ -9,10 +10,8 @@ import dev.weir.common.text.DisplayText;
 
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /// Computes the cluster's health status and list of problems from metadata and node status reports.
@@ -22,31 +21,6 @@ import java.util.stream.Stream;
 /// evaluating node's metadata is as new as the controller's, and the registered process of every
 /// unfenced node has reported. The evaluation is a pure function; see ADR 0027.
 public final class HealthEvaluator {
-
-    /// The findings that block a rolling restart even though their severity is not `BROKEN`.
-    private static final Set<HealthCode> NOT_READY =
-            EnumSet.of(
-                    HealthCode.VOTER_UNREACHABLE,
-                    HealthCode.VOTER_ADDRESS_LOOPBACK,
-                    HealthCode.TOO_FEW_VOTERS,
-                    HealthCode.METADATA_STALE,
-                    HealthCode.NODE_DOWN,
-                    HealthCode.NODE_UNREACHABLE,
-                    HealthCode.NODE_STALLED,
-                    HealthCode.PEER_TLS_FAILED,
-                    HealthCode.PARTITIONS_UNDER_REPLICATED);
-
-    /// The findings that are not `BROKEN` but may make some requests fail or wait.
-    private static final Set<HealthCode> MAY_FAIL_REQUESTS =
-            EnumSet.of(
-                    HealthCode.METADATA_STALE,
-                    HealthCode.NODE_UNREACHABLE,
-                    HealthCode.NODE_STALLED,
-                    HealthCode.CLIENT_ADDRESS_UNREACHABLE,
-                    HealthCode.REQUESTS_FAILING,
-                    HealthCode.REMOTE_READ_FAILING,
-                    HealthCode.REMOTE_RECORDS_LOST,
-                    HealthCode.REPLICAS_CORRUPT);
 
     /// Sorting is stable, so findings of equal rank keep the order in which they were added.
     private static final Comparator<ClusterFinding> MOST_URGENT_FIRST =
@@ -115,7 +89,7 @@ public final class HealthEvaluator {
     }
 
     private ClusterFinding staleMetadata(QuorumHealth known) {
-        return ClusterFinding.degraded(
+        return ClusterFinding.of(
                 HealthCode.METADATA_STALE,
                 Subject.node(facts.nodeId()),
                 "The metadata of node " + facts.nodeId() + " is out of date",
@@ -140,7 +114,7 @@ public final class HealthEvaluator {
         var lag = new ClusterHealth.Lag(groups.maxLagMs(), groups.growing());
         return new ClusterHealth(
                 status,
-                status != Status.UNHEALTHY && !hasAny(NOT_READY),
+                status != Status.UNHEALTHY && !hasAny(Trait.BLOCKS_RESTART),
                 title(status),
                 detail(),
                 List.copyOf(findings),
@@ -177,8 +151,8 @@ public final class HealthEvaluator {
         return findings.isEmpty() ? Status.HEALTHY : Status.DEGRADED;
     }
 
-    private boolean hasAny(Set<HealthCode> codes) {
-        return findings.stream().anyMatch(finding -> codes.contains(finding.code()));
+    private boolean hasAny(Trait trait) {
+        return findings.stream().anyMatch(finding -> finding.code().has(trait));
     }
 
     private boolean isLagKnown() {
@@ -217,7 +191,7 @@ public final class HealthEvaluator {
             return DisplayText.sentence(findings.getFirst().title());
         }
         var service =
-                hasAny(MAY_FAIL_REQUESTS) || !NodeFindings.restarted(facts).isEmpty()
+                hasAny(Trait.MAY_FAIL_REQUESTS) || !NodeFindings.restarted(facts).isEmpty()
                         ? "Some writes or reads may fail. "
                         : "Writes and reads are working. ";
         long actionCount = findings.stream().filter(ClusterFinding::actionRequired).count();

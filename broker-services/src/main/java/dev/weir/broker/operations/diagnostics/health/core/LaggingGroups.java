@@ -156,7 +156,7 @@ record LaggingGroups(List<LaggingGroup> groups, int ignored, int unknown) {
     }
 
     private static ClusterFinding withoutMembers(LaggingGroup group) {
-        return ClusterFinding.degraded(
+        return ClusterFinding.of(
                         HealthCode.GROUP_WITHOUT_MEMBERS,
                         Subject.group(group.name),
                         "Group %s has no members and is %s behind in %s"
@@ -172,7 +172,7 @@ record LaggingGroups(List<LaggingGroup> groups, int ignored, int unknown) {
     }
 
     private static ClusterFinding lagging(LaggingGroup group) {
-        return ClusterFinding.degraded(
+        return ClusterFinding.of(
                 HealthCode.GROUP_LAGGING,
                 Subject.group(group.name),
                 "Group "

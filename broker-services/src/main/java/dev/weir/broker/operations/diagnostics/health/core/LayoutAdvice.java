@@ -3,7 +3,6 @@ package dev.weir.broker.operations.diagnostics.health.core;
 
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.operations.diagnostics.health.core.ClusterFinding.Subject;
-import dev.weir.broker.operations.diagnostics.health.core.ClusterNotice.Code;
 import dev.weir.broker.operations.diagnostics.status.core.NodeDiagnostics.Voter;
 import dev.weir.broker.service.admin.voters.core.RackMap;
 import dev.weir.broker.service.admin.voters.core.VoterSelection;
@@ -82,7 +81,7 @@ final class LayoutAdvice {
                                         : voters.size() == 1 ? "that voter" : "either voter");
         if (isTooSmall) {
             findings.add(
-                    ClusterFinding.degraded(
+                    ClusterFinding.of(
                                     HealthCode.TOO_FEW_VOTERS,
                                     Subject.cluster(),
                                     title,
@@ -90,7 +89,9 @@ final class LayoutAdvice {
                             .withCommand("weir cluster quorum"));
             commands.add(command);
         } else {
-            add(new ClusterNotice(Code.QUORUM_NOT_FAULT_TOLERANT, title, consequence, command));
+            add(
+                    new ClusterNotice(
+                            HealthCode.QUORUM_NOT_FAULT_TOLERANT, title, consequence, command));
         }
     }
 
@@ -102,7 +103,7 @@ final class LayoutAdvice {
             if (withoutRack.size() < facts.members().size()) {
                 add(
                         new ClusterNotice(
-                                Code.NODES_WITHOUT_RACK,
+                                HealthCode.NODES_WITHOUT_RACK,
                                 (withoutRack.size() == 1 ? "Node " : "Nodes ")
                                         + DisplayText.abbreviatedList(
                                                 withoutRack.stream().map(String::valueOf).toList())
@@ -125,7 +126,7 @@ final class LayoutAdvice {
         if (count == MIN_TOLERANT_RACKS - 1) {
             add(
                     new ClusterNotice(
-                            Code.TOO_FEW_RACKS,
+                            HealthCode.TOO_FEW_RACKS,
                             "The nodes are in only two racks",
                             "One of them always has at least half of the voters, so its loss stops"
                                     + " the metadata quorum. Add a node in a third rack.",

@@ -43,7 +43,7 @@ final class LossFindings {
         var example = losses.partitions().stream().findFirst();
         var name = example.map(loss -> loss.topic() + "-" + loss.id().partition()).orElse("");
         var finding =
-                ClusterFinding.degraded(
+                ClusterFinding.of(
                         HealthCode.POSSIBLE_DATA_LOSS,
                         example.map(loss -> Subject.topic(loss.topic())).orElse(Subject.cluster()),
                         losses.totalPartitions() == 1
@@ -60,7 +60,7 @@ final class LossFindings {
     }
 
     private static ClusterFinding quorumRecovered(String remedy) {
-        return ClusterFinding.degraded(
+        return ClusterFinding.of(
                         HealthCode.QUORUM_RECOVERED,
                         Subject.cluster(),
                         "Records and metadata changes may have been lost in a quorum recovery",

@@ -32,7 +32,7 @@ final class NodeFindings {
             int failed = broker.failedDirectories().size();
             if (failed > 0) {
                 findings.add(
-                        ClusterFinding.broken(
+                        ClusterFinding.of(
                                 HealthCode.DISK_FAILED,
                                 Subject.node(broker.nodeId()),
                                 (failed == 1 ? "A disk" : failed + " disks")
@@ -64,7 +64,7 @@ final class NodeFindings {
     }
 
     private static ClusterFinding starting(List<Integer> nodes) {
-        return ClusterFinding.degraded(
+        return ClusterFinding.of(
                         HealthCode.NODE_DOWN,
                         Subject.node(nodes.getFirst()),
                         DisplayText.capitalize(DisplayText.nodes(nodes))
@@ -86,7 +86,7 @@ final class NodeFindings {
                 quorum.filter(known -> !known.unavailable().isEmpty())
                         .map(known -> " " + known.marginText())
                         .orElse("");
-        return ClusterFinding.degraded(
+        return ClusterFinding.of(
                         HealthCode.NODE_DOWN,
                         Subject.node(nodes.getFirst()),
                         DisplayText.capitalize(DisplayText.nodes(nodes))

@@ -81,7 +81,7 @@ final class NodeReportFindings {
     private void addDelays() {
         var diagnostics = report.diagnostics();
         if (diagnostics.oldestWorkMs() >= SYMPTOM_THRESHOLD_MS) {
-            degraded(
+            add(
                     HealthCode.NODE_STALLED,
                     node
                             + " has been waiting for a disk or a thread for "
@@ -93,7 +93,7 @@ final class NodeReportFindings {
             return;
         }
         if (diagnostics.metadataLagMs() >= SYMPTOM_THRESHOLD_MS) {
-            degraded(
+            add(
                     HealthCode.METADATA_STALE,
                     node
                             + " has not applied a metadata change for "
@@ -107,7 +107,7 @@ final class NodeReportFindings {
                         .map(FailingRequests::reason)
                         .toList();
         if (!reasons.isEmpty()) {
-            degraded(
+            add(
                     HealthCode.REQUESTS_FAILING,
                     node
                             + " keeps rejecting client requests: "
@@ -117,7 +117,7 @@ final class NodeReportFindings {
         }
         if (!report.isComplete()) {
             findings.add(
-                    ClusterFinding.degraded(
+                    ClusterFinding.of(
                                     HealthCode.REPORT_INCOMPLETE,
                                     subject,
                                     node + " has not reported all of its partitions and groups",
@@ -125,7 +125,7 @@ final class NodeReportFindings {
                                             + " until it has finished.")
                             .selfHealing());
         } else if (report.omittedGroups() > 0) {
-            degraded(
+            add(
                     HealthCode.REPORT_INCOMPLETE,
                     "%s has omitted its %d largest consumer group(s) from its report, so their lag is unknown"
                             .formatted(node, report.omittedGroups()),
@@ -155,7 +155,7 @@ final class NodeReportFindings {
                             + ", or lower retention.bytes for a large topic. ";
             if (disk.freeBytes() < FULL_BYTES || (isRejecting && disk.equals(disks.getFirst()))) {
                 findings.add(
-                        ClusterFinding.broken(
+                        ClusterFinding.of(
                                 HealthCode.DISK_FULL,
                                 subject,
                                 "The disk of node %d at %s is full"
@@ -169,7 +169,7 @@ final class NodeReportFindings {
                                         + " work."));
             } else if (freeRatio(disk) < MIN_FREE_RATIO) {
                 long used = 100 - disk.freeBytes() * 100 / disk.totalBytes();
-                degraded(
+                add(
                         HealthCode.DISK_NEARLY_FULL,
                         "The disk of node " + report.nodeId() + " is " + used + " % full",
                         remedy
@@ -185,7 +185,7 @@ final class NodeReportFindings {
 
     private void addProcess() {
         if (report.process().isGcOverloaded()) {
-            degraded(
+            add(
                     HealthCode.GC_OVERLOADED,
                     node + " spends too much time in garbage collection pauses",
                     "Its heap may be too small, or a lack of CPU or swapping may lengthen the"
@@ -197,7 +197,7 @@ final class NodeReportFindings {
         var warning = report.process().clockWarning();
         if (!warning.isEmpty()) {
             findings.add(
-                    ClusterFinding.degraded(
+                    ClusterFinding.of(
                                     HealthCode.CLOCK_UNRELIABLE,
                                     subject,
                                     node
@@ -237,7 +237,7 @@ final class NodeReportFindings {
         return switch (fault.kind()) {
             case STALLED ->
                     Optional.of(
-                            ClusterFinding.broken(
+                            ClusterFinding.of(
                                     HealthCode.HIGH_WATERMARK_STALLED,
                                     subject,
                                     "%s leads %s, whose high watermark has not advanced for %s"
@@ -249,14 +249,14 @@ final class NodeReportFindings {
                                             + " replica's disk or network is slow or has failed."));
             case OFFLINE ->
                     Optional.of(
-                            ClusterFinding.broken(
+                            ClusterFinding.of(
                                     HealthCode.REPLICAS_OFFLINE,
                                     subject,
                                     node + " cannot use its replica of " + replicas,
                                     "See the node's log for the cause."));
             case CORRUPT ->
                     Optional.of(
-                            ClusterFinding.degraded(
+                            ClusterFinding.of(
                                     HealthCode.REPLICAS_CORRUPT,
                                     subject,
                                     node + " has corrupt records in " + replicas,
@@ -265,7 +265,7 @@ final class NodeReportFindings {
                                             + " docs/guides/runbook.md."));
             case AHEAD ->
                     Optional.of(
-                            ClusterFinding.degraded(
+                            ClusterFinding.of(
                                     HealthCode.REPLICAS_AHEAD,
                                     subject,
                                     node
@@ -278,7 +278,7 @@ final class NodeReportFindings {
         };
     }
 
-    private void degraded(HealthCode code, String title, String detail) {
-        findings.add(ClusterFinding.degraded(code, subject, title, detail));
+    private void add(HealthCode code, String title, String detail) {
+        findings.add(ClusterFinding.of(code, subject, title, detail));
     }
 }

@@ -44,7 +44,7 @@ final class QuorumFindings {
     private static ClusterFinding withoutController(ClusterFacts facts) {
         int leaderId = facts.leaderId().orElse(facts.nodeId());
         if (!facts.hasResponded(leaderId)) {
-            return ClusterFinding.broken(
+            return ClusterFinding.of(
                     HealthCode.CONTROLLER_UNRESPONSIVE,
                     Subject.cluster(),
                     "The controller, node " + leaderId + ", does not respond",
@@ -52,7 +52,7 @@ final class QuorumFindings {
                             + facts.nodeId()
                             + ". Check its process, its log and the network.");
         }
-        return ClusterFinding.broken(
+        return ClusterFinding.of(
                 HealthCode.NO_CONTROLLER,
                 Subject.cluster(),
                 "No controller is active",
@@ -64,7 +64,7 @@ final class QuorumFindings {
     }
 
     private static ClusterFinding unregistered(Voter voter) {
-        return ClusterFinding.degraded(
+        return ClusterFinding.of(
                 HealthCode.NODE_DOWN,
                 Subject.node(voter.nodeId()),
                 "Node " + voter.nodeId() + " is a voter but has not registered as a broker",
@@ -72,7 +72,7 @@ final class QuorumFindings {
     }
 
     private static ClusterFinding unreachable(Voter voter, QuorumHealth quorum) {
-        return ClusterFinding.degraded(
+        return ClusterFinding.of(
                         HealthCode.VOTER_UNREACHABLE,
                         Subject.node(voter.nodeId()),
                         "Voter %d does not respond to the controller at %s"

@@ -111,7 +111,7 @@ final class RetentionFindings {
         if (!idle.isEmpty()) {
             skipNotices.add(
                     new ClusterNotice(
-                            ClusterNotice.Code.IDLE_GROUP_MISSED_RECORDS,
+                            HealthCode.GROUP_RECORDS_REMOVED,
                             "Group %s has missed %s".formatted(group, describe(idle)),
                             "They left the log before the group had committed them, and no member"
                                     + " consumes there now. Reset the group's offsets, delete the"
@@ -129,8 +129,8 @@ final class RetentionFindings {
     /// @param skips empty if all are hidden
     private static ClusterFinding skipFinding(String group, List<SkippedRecords> skips) {
         var finding =
-                ClusterFinding.degraded(
-                        HealthCode.GROUP_MISSED_RECORDS,
+                ClusterFinding.of(
+                        HealthCode.GROUP_RECORDS_REMOVED,
                         Subject.group(group),
                         skips.isEmpty()
                                 ? ""
@@ -167,7 +167,7 @@ final class RetentionFindings {
         if (!visible.isEmpty()) {
             skipNotices.add(
                     new ClusterNotice(
-                            ClusterNotice.Code.IDLE_GROUP_MISSED_RECORDS,
+                            HealthCode.GROUP_RECORDS_REMOVED,
                             "Share group %s has missed %s".formatted(group, describe(visible)),
                             "They left the log while the group had no members. Start a worker, or"
                                     + " delete the group if it is no longer needed.",
@@ -201,8 +201,8 @@ final class RetentionFindings {
                         + " no longer needed.";
         if (report.share().isPresent()) {
             var finding =
-                    ClusterFinding.degraded(
-                            HealthCode.SHARE_RECORDS_EXPIRING,
+                    ClusterFinding.of(
+                            HealthCode.GROUP_RECORDS_EXPIRING,
                             Subject.group(group),
                             "Share group %s will soon lose unfinished records of %s to retention"
                                     .formatted(group, where),
@@ -215,7 +215,7 @@ final class RetentionFindings {
         } else if (!names.isEmpty()) {
             expiryNotices.add(
                     new ClusterNotice(
-                            ClusterNotice.Code.IDLE_GROUP_RECORDS_EXPIRING,
+                            HealthCode.GROUP_RECORDS_EXPIRING,
                             "Group %s has no members, and will soon lose unread records of %s to retention"
                                     .formatted(group, where),
                             detail,

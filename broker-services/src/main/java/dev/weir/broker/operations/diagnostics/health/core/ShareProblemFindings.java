@@ -79,7 +79,7 @@ final class ShareProblemFindings {
                                         DisplayText.abbreviatedList(names));
             }
         }
-        var finding = ClusterFinding.degraded(problem.code(), Subject.group(group), title, detail);
+        var finding = ClusterFinding.of(problem.code(), Subject.group(group), title, detail);
         return facts.visibility().groups().test(group)
                 ? finding.withCommand(DisplayText.command("weir explain group", group))
                 : finding.withheld("A share group " + problem.condition());

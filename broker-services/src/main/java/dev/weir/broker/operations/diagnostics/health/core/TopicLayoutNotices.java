@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.operations.diagnostics.health.core;
 
-import dev.weir.broker.operations.diagnostics.health.core.ClusterNotice.Code;
+import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.service.admin.voters.core.RackMap;
 import dev.weir.common.text.DisplayText;
 import dev.weir.common.validation.TopicNameValidator;
@@ -108,7 +108,7 @@ final class TopicLayoutNotices {
         if (!names.isEmpty()) {
             notices.add(
                     new ClusterNotice(
-                            Code.SINGLE_REPLICA_TOPICS,
+                            HealthCode.SINGLE_REPLICA_TOPICS,
                             topicsHave(names) + " only one replica",
                             "Such a topic is unavailable while its node is down, and is lost if"
                                     + " that node's disk fails.",
@@ -121,7 +121,7 @@ final class TopicLayoutNotices {
         if (!names.isEmpty()) {
             notices.add(
                     new ClusterNotice(
-                            Code.TOPICS_WITHOUT_SPARE_REPLICA,
+                            HealthCode.TOPICS_WITHOUT_SPARE_REPLICA,
                             topicsHave(names) + " no spare replica above min.insync.replicas",
                             "Wherever the replicas are placed, the loss of one "
                                     + (hasEnoughRacks ? "rack" : "node")
@@ -135,7 +135,7 @@ final class TopicLayoutNotices {
         if (!names.isEmpty()) {
             notices.add(
                     new ClusterNotice(
-                            Code.REPLICAS_SHARE_RACK,
+                            HealthCode.REPLICAS_SHARE_RACK,
                             topicsHave(names) + " too many replicas in one rack",
                             "The loss of that rack stops writes with acks=all. This happens if"
                                     + " replicas are placed while a rack is down.",

@@ -138,7 +138,7 @@ record UnhealthyPartitionFindings(
                                 new LeaderReport.Unavailable("the partition has no leader")));
         boolean mayNeedSalvages =
                 category.size > 1 && example.state().replicas().stream().noneMatch(facts::isFenced);
-        return ClusterFinding.broken(
+        return ClusterFinding.of(
                 HealthCode.PARTITIONS_OFFLINE,
                 Subject.topic(example.topic().name()),
                 category.subject("has no leader", "have no leader") + category.examples(),
@@ -155,7 +155,7 @@ record UnhealthyPartitionFindings(
             Category category, Example example, ClusterFacts facts) {
         int inSync = example.state().isr().size();
         int needed = facts.minInsync(example.topic(), example.state());
-        return ClusterFinding.broken(
+        return ClusterFinding.of(
                 HealthCode.PARTITIONS_UNDER_MIN_ISR,
                 Subject.topic(example.topic().name()),
                 category.subject("rejects", "reject")
@@ -190,7 +190,7 @@ record UnhealthyPartitionFindings(
                                 + example.state().replicationFactor()
                                 + " replicas in sync"
                         : category.subject("is", "are") + " under-replicated" + category.examples();
-        return ClusterFinding.degraded(
+        return ClusterFinding.of(
                         HealthCode.PARTITIONS_UNDER_REPLICATED,
                         Subject.topic(example.topic().name()),
                         title,

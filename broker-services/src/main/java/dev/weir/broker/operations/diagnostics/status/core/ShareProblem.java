@@ -11,7 +11,7 @@ public enum ShareProblem {
             "The group keeps them and retries. Fix the handler, set a dead-letter topic, or give up"
                     + " a record that can never succeed."),
     DISCARDED(
-            HealthCode.SHARE_RECORDS_DISCARDED,
+            HealthCode.SHARE_RECORDS_GIVEN_UP,
             "has discarded records within the last hour",
             "They were rejected, reached the group's delivery limit or were given up, and the group"
                     + " has no dead-letter topic. Set one to keep such records."),

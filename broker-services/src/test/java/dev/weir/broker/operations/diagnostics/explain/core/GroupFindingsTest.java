@@ -5,6 +5,7 @@ import static dev.weir.broker.service.group.core.GroupFixture.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.security.core.Visibility;
 import dev.weir.broker.operations.diagnostics.explain.core.Finding.Measure;
 import dev.weir.broker.service.group.core.GroupEvent;
@@ -57,7 +58,7 @@ class GroupFindingsTest {
                         visibility));
     }
 
-    private List<FindingCode> codes() {
+    private List<HealthCode> codes() {
         return findings().stream().map(Finding::code).toList();
     }
 
@@ -76,7 +77,7 @@ class GroupFindingsTest {
         setBounds("t", 0, 0, 7);
         commit(member, 0, 7);
 
-        assertThat(onlyFinding().code()).isEqualTo(FindingCode.GROUP_HEALTHY);
+        assertThat(onlyFinding().code()).isEqualTo(HealthCode.GROUP_HEALTHY);
         assertThat(onlyFinding().cause()).startsWith("1 member owns 2 partitions");
     }
 
@@ -84,7 +85,7 @@ class GroupFindingsTest {
     void unknownGroupNamesOffsetsRetention() {
         var finding = GroupFindings.unknown("gone", RETENTION).getFirst();
 
-        assertThat(finding.code()).isEqualTo(FindingCode.GROUP_UNKNOWN);
+        assertThat(finding.code()).isEqualTo(HealthCode.GROUP_UNKNOWN);
         assertThat(finding.cause()).contains("\"gone\"", "offsets.retention.ms=1000000 (file)");
         assertThat(finding.settings()).containsExactly(RETENTION);
     }
@@ -95,7 +96,7 @@ class GroupFindingsTest {
                 GroupFindings.coordinatorUnresponsive("__consumer_offsets", 7, "it does not answer")
                         .getFirst();
 
-        assertThat(finding.code()).isEqualTo(FindingCode.GROUP_COORDINATOR_UNRESPONSIVE);
+        assertThat(finding.code()).isEqualTo(HealthCode.GROUP_COORDINATOR_UNRESPONSIVE);
         assertThat(finding.command()).isEqualTo("weir explain partition __consumer_offsets 7");
     }
 
@@ -106,7 +107,7 @@ class GroupFindingsTest {
         groups.handle(new GroupEvent.Left(member));
         groups.nowMs += 400_000;
 
-        assertThat(onlyFinding().code()).isEqualTo(FindingCode.GROUP_EMPTY);
+        assertThat(onlyFinding().code()).isEqualTo(HealthCode.GROUP_EMPTY);
         assertThat(onlyFinding().cause()).contains("6 min ago", "expire in 10 min", "(file)");
         assertThat(onlyFinding().measures()).containsEntry(Measure.DURATION_MS, 600_000L);
     }
@@ -117,7 +118,7 @@ class GroupFindingsTest {
         groups.handle(new GroupEvent.Disconnected(member));
         groups.nowMs += 4_000;
 
-        assertThat(onlyFinding().code()).isEqualTo(FindingCode.GROUP_MEMBERS_DISCONNECTED);
+        assertThat(onlyFinding().code()).isEqualTo(HealthCode.GROUP_MEMBERS_DISCONNECTED);
         assertThat(onlyFinding().cause()).contains("till-3", "2 partitions are reserved for 6.0 s");
         assertThat(onlyFinding().measures()).containsEntry(Measure.DURATION_MS, 6_000L);
     }
@@ -128,7 +129,7 @@ class GroupFindingsTest {
         groups.join("t");
         groups.nowMs += 1_000;
 
-        assertThat(onlyFinding().code()).isEqualTo(FindingCode.GROUP_PARTITIONS_REVOKING);
+        assertThat(onlyFinding().code()).isEqualTo(HealthCode.GROUP_PARTITIONS_REVOKING);
         assertThat(onlyFinding().cause())
                 .startsWith("t-1 is being reassigned")
                 .contains("until member test (m1) acknowledges", "within 4.0 s is removed");
@@ -139,7 +140,7 @@ class GroupFindingsTest {
     void reportsSubscribedTopicThatDoesNotExist() {
         groups.join("t", "later");
 
-        assertThat(onlyFinding().code()).isEqualTo(FindingCode.GROUP_TOPICS_MISSING);
+        assertThat(onlyFinding().code()).isEqualTo(HealthCode.GROUP_TOPICS_MISSING);
         assertThat(onlyFinding().cause())
                 .contains("no topic matches \"later\"", "test (m1) subscribes");
     }
@@ -151,8 +152,7 @@ class GroupFindingsTest {
         commit(member, 0, 7);
 
         assertThat(codes())
-                .containsExactly(
-                        FindingCode.GROUP_HEALTHY, FindingCode.GROUP_WAITS_FOR_TRANSACTION);
+                .containsExactly(HealthCode.GROUP_HEALTHY, HealthCode.GROUP_WAITS_FOR_TRANSACTION);
         assertThat(findings().getLast().cause()).contains("13 records in t-0");
         assertThat(findings().getLast().command()).isEqualTo("weir explain partition t 0");
     }
@@ -165,7 +165,7 @@ class GroupFindingsTest {
         }
 
         assertThat(codes())
-                .containsExactly(FindingCode.GROUP_HEALTHY, FindingCode.GROUP_MEMBERS_STANDBY);
+                .containsExactly(HealthCode.GROUP_HEALTHY, HealthCode.GROUP_MEMBERS_STANDBY);
         assertThat(findings().getLast().cause()).contains("3 members share 2 partitions");
     }
 
@@ -174,7 +174,7 @@ class GroupFindingsTest {
         groups.join("t");
         bounds.remove(partition("t", 1));
 
-        assertThat(onlyFinding().code()).isEqualTo(FindingCode.GROUP_PARTITIONS_UNAVAILABLE);
+        assertThat(onlyFinding().code()).isEqualTo(HealthCode.GROUP_PARTITIONS_UNAVAILABLE);
         assertThat(onlyFinding().command()).isEqualTo("weir explain partition t 1");
     }
 
@@ -184,7 +184,7 @@ class GroupFindingsTest {
         commit(member, 1, 40);
         setBounds("t", 1, 100, 100);
 
-        assertThat(onlyFinding().code()).isEqualTo(FindingCode.GROUP_RECORDS_REMOVED);
+        assertThat(onlyFinding().code()).isEqualTo(HealthCode.GROUP_RECORDS_REMOVED);
         assertThat(onlyFinding().measures()).containsEntry(Measure.RECORDS, 60L);
         assertThat(onlyFinding().command()).isEqualTo("weir explain record t 1 40");
     }
@@ -197,7 +197,7 @@ class GroupFindingsTest {
         setBounds("t", 0, 0, 12);
 
         assertThat(codes())
-                .containsExactly(FindingCode.GROUP_EMPTY, FindingCode.GROUP_LAG_WITHOUT_CONSUMER);
+                .containsExactly(HealthCode.GROUP_EMPTY, HealthCode.GROUP_LAG_WITHOUT_CONSUMER);
         assertThat(findings().getLast().cause()).contains("a lag of 12 records in t-0 (12)");
     }
 
@@ -211,7 +211,7 @@ class GroupFindingsTest {
         groups.join("u");
         setBounds("t", 0, 0, 12);
 
-        assertThat(onlyFinding().code()).isEqualTo(FindingCode.GROUP_LAG_WITHOUT_CONSUMER);
+        assertThat(onlyFinding().code()).isEqualTo(HealthCode.GROUP_LAG_WITHOUT_CONSUMER);
         assertThat(onlyFinding().advice()).startsWith("no member subscribes");
     }
 
@@ -223,7 +223,7 @@ class GroupFindingsTest {
         setBounds("t", 0, 0, 15);
         setBounds("t", 1, 0, 40);
 
-        assertThat(onlyFinding().code()).isEqualTo(FindingCode.GROUP_LAG);
+        assertThat(onlyFinding().code()).isEqualTo(HealthCode.GROUP_LAG);
         assertThat(onlyFinding().cause())
                 .startsWith("the group has a lag of 35 records in t-1 (30) and t-0 (5)");
         assertThat(onlyFinding().measures()).containsEntry(Measure.RECORDS, 35L);
@@ -246,7 +246,7 @@ class GroupFindingsTest {
         groups.join("t");
         setBounds("t", 0, 0, 800);
 
-        assertThat(onlyFinding().code()).isEqualTo(FindingCode.GROUP_HEALTHY);
+        assertThat(onlyFinding().code()).isEqualTo(HealthCode.GROUP_HEALTHY);
         assertThat(onlyFinding().cause())
                 .endsWith("the lag is unknown in 2 partitions without a committed offset");
     }
@@ -261,7 +261,7 @@ class GroupFindingsTest {
         groups.createTopic("secret", 1);
 
         assertThat(findings()).isEqualTo(withoutTopic);
-        assertThat(codes()).containsExactly(FindingCode.GROUP_TOPICS_MISSING);
+        assertThat(codes()).containsExactly(HealthCode.GROUP_TOPICS_MISSING);
     }
 
     @Test
@@ -270,7 +270,7 @@ class GroupFindingsTest {
         groups.createTopic("secret", 1);
         groups.joinMatching("(secret)");
 
-        assertThat(codes()).containsExactly(FindingCode.GROUP_HEALTHY);
+        assertThat(codes()).containsExactly(HealthCode.GROUP_HEALTHY);
     }
 
     @Test
@@ -287,7 +287,7 @@ class GroupFindingsTest {
         groups.join("missing");
         setBounds("t", 0, 0, 7);
         commit(member, 0, 2);
-        assertThat(codes()).contains(FindingCode.GROUP_LAG, FindingCode.GROUP_TOPICS_MISSING);
+        assertThat(codes()).contains(HealthCode.GROUP_LAG, HealthCode.GROUP_TOPICS_MISSING);
 
         visibility = new Visibility(_ -> false, _ -> true);
 
@@ -299,14 +299,14 @@ class GroupFindingsTest {
         groups.join("t");
         var producer = new TransactionFixture(groups, 1);
         producer.send(TransactionFixture.NO_MEMBER, partition("t", 1), 7);
-        assertThat(codes()).containsExactly(FindingCode.GROUP_HEALTHY);
+        assertThat(codes()).containsExactly(HealthCode.GROUP_HEALTHY);
 
         groups.advanceTime(3_000);
 
-        assertThat(onlyFinding().code()).isEqualTo(FindingCode.GROUP_OFFSETS_PENDING);
+        assertThat(onlyFinding().code()).isEqualTo(HealthCode.GROUP_OFFSETS_PENDING);
         assertThat(onlyFinding().cause())
                 .contains("producer " + producer.producerId(), "t-1 for 3.0 s");
         visibility = new Visibility(_ -> false, _ -> true);
-        assertThat(codes()).containsExactly(FindingCode.GROUP_HEALTHY);
+        assertThat(codes()).containsExactly(HealthCode.GROUP_HEALTHY);
     }
 }

@@ -3,6 +3,7 @@ package dev.weir.broker.operations.diagnostics.explain.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.replica.core.fetch.OffsetInspection;
 import dev.weir.replica.core.transaction.BlockingTransaction;
 import dev.weir.replica.core.transaction.ProducerIdentity;
@@ -31,7 +32,7 @@ class OpenTransactionFindingsTest {
         return PartitionFindings.of(scenario.facts());
     }
 
-    private List<FindingCode> recordCodes(long offset, OffsetInspection content) {
+    private List<HealthCode> recordCodes(long offset, OffsetInspection content) {
         return RecordFindings.of(scenario.facts(), scenario.report(), offset, content).stream()
                 .map(Finding::code)
                 .toList();
@@ -43,7 +44,7 @@ class OpenTransactionFindingsTest {
 
         assertThat(findings)
                 .extracting(Finding::code)
-                .containsExactly(FindingCode.HEALTHY, FindingCode.TRANSACTION_OPEN);
+                .containsExactly(HealthCode.HEALTHY, HealthCode.TRANSACTION_OPEN);
         assertThat(findings.getLast().cause())
                 .contains("wait at offset 80", "\"billing 3\"", "open for 41", "times out in 19");
         assertThat(findings.getLast().command()).isEqualTo("weir transaction describe 'billing 3'");
@@ -67,10 +68,10 @@ class OpenTransactionFindingsTest {
         var _ = findings("billing", 10, OptionalInt.of(60_000));
         var stored = new OffsetInspection.Stored(BATCH, 1_000);
 
-        assertThat(recordCodes(79, stored)).containsExactly(FindingCode.RECORD_READABLE);
+        assertThat(recordCodes(79, stored)).containsExactly(HealthCode.RECORD_READABLE);
         assertThat(recordCodes(80, stored))
-                .containsExactly(FindingCode.RECORD_NOT_STABLE, FindingCode.TRANSACTION_OPEN);
+                .containsExactly(HealthCode.RECORD_NOT_STABLE, HealthCode.TRANSACTION_OPEN);
         assertThat(recordCodes(79, new OffsetInspection.Aborted(BATCH, 1_000, 99)))
-                .containsExactly(FindingCode.RECORD_ABORTED);
+                .containsExactly(HealthCode.RECORD_ABORTED);
     }
 }

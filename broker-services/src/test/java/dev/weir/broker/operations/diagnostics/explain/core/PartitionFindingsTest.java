@@ -3,6 +3,7 @@ package dev.weir.broker.operations.diagnostics.explain.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.operations.diagnostics.explain.core.Finding.Measure;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.config.ConfigResolver.Source;
@@ -22,7 +23,7 @@ class PartitionFindingsTest {
 
     private final PartitionScenario scenario = new PartitionScenario();
 
-    private List<FindingCode> codes() {
+    private List<HealthCode> codes() {
         return PartitionFindings.of(scenario.facts()).stream().map(Finding::code).toList();
     }
 
@@ -32,7 +33,7 @@ class PartitionFindingsTest {
         return findings.getFirst();
     }
 
-    private Finding find(FindingCode code) {
+    private Finding find(HealthCode code) {
         return PartitionFindings.of(scenario.facts()).stream()
                 .filter(finding -> finding.code() == code)
                 .findFirst()
@@ -41,7 +42,7 @@ class PartitionFindingsTest {
 
     @Test
     void reportsHealthyPartition() {
-        assertThat(onlyFinding().code()).isEqualTo(FindingCode.HEALTHY);
+        assertThat(onlyFinding().code()).isEqualTo(HealthCode.HEALTHY);
         assertThat(onlyFinding().cause())
                 .contains("node 1 is the leader", "all 3 replicas are in sync");
     }
@@ -50,7 +51,7 @@ class PartitionFindingsTest {
     void reportsLeaderWithUnreliableClock() {
         scenario.clockWarning = "clocks are far apart: node 2's is 30 days ahead";
 
-        assertThat(onlyFinding().code()).isEqualTo(FindingCode.CLOCK_UNRELIABLE);
+        assertThat(onlyFinding().code()).isEqualTo(HealthCode.CLOCK_UNRELIABLE);
         assertThat(onlyFinding().nodes()).containsExactly(1);
         assertThat(onlyFinding().cause()).contains("node 1", "node 2's is 30 days ahead");
     }
@@ -59,7 +60,7 @@ class PartitionFindingsTest {
     void reportsADiskThatIsBothBusyAndSlow() {
         scenario.flushes = new FlushActivity(10, 200, 45, 9_000);
 
-        assertThat(onlyFinding().code()).isEqualTo(FindingCode.DISK_SATURATED);
+        assertThat(onlyFinding().code()).isEqualTo(HealthCode.DISK_SATURATED);
         assertThat(onlyFinding().cause())
                 .contains("node 1", "200 slow flushes took 45 ms on average");
     }
@@ -73,7 +74,7 @@ class PartitionFindingsTest {
                         new FlushActivity(0, 1, 9_000, 9_000))) {
             scenario.flushes = flushes;
 
-            assertThat(onlyFinding().code()).as("%s", flushes).isEqualTo(FindingCode.HEALTHY);
+            assertThat(onlyFinding().code()).as("%s", flushes).isEqualTo(HealthCode.HEALTHY);
         }
     }
 
@@ -87,7 +88,7 @@ class PartitionFindingsTest {
         scenario.fenced(2);
         scenario.fenced(3);
 
-        var finding = find(FindingCode.NO_LEADER_ONE_NEEDED);
+        var finding = find(HealthCode.NO_LEADER_ONE_NEEDED);
 
         assertThat(finding.nodes()).containsExactly(2, 3);
         assertThat(finding.advice())
@@ -98,10 +99,10 @@ class PartitionFindingsTest {
                 .isEmpty();
         assertThat(codes())
                 .containsExactly(
-                        FindingCode.NO_LEADER_ONE_NEEDED,
-                        FindingCode.REPLICA_INCOMPLETE,
-                        FindingCode.REPLICA_FENCED,
-                        FindingCode.REPLICA_FENCED);
+                        HealthCode.NO_LEADER_ONE_NEEDED,
+                        HealthCode.REPLICA_INCOMPLETE,
+                        HealthCode.REPLICA_FENCED,
+                        HealthCode.REPLICA_FENCED);
     }
 
     @Test
@@ -111,7 +112,7 @@ class PartitionFindingsTest {
         scenario.elr = List.of(2);
         scenario.fenced(2);
 
-        assertThat(find(FindingCode.NO_LEADER_ONE_NEEDED).advice())
+        assertThat(find(HealthCode.NO_LEADER_ONE_NEEDED).advice())
                 .startsWith("bring node 2 back;")
                 .contains("weir topic salvage t --partition 0")
                 .doesNotContain("--unclean");
@@ -123,7 +124,7 @@ class PartitionFindingsTest {
         scenario.isr = List.of();
         scenario.recovering = List.of(1, 3);
 
-        assertThat(find(FindingCode.NO_LEADER_ALL_NEEDED).advice())
+        assertThat(find(HealthCode.NO_LEADER_ALL_NEEDED).advice())
                 .contains("weir topic salvage t --partition 0")
                 .doesNotContain("--unclean", "bring");
     }
@@ -135,9 +136,9 @@ class PartitionFindingsTest {
         scenario.recovering = List.of(1, 3);
         scenario.fenced(3);
 
-        assertThat(find(FindingCode.NO_LEADER_ALL_NEEDED).nodes()).containsExactly(1, 3);
-        assertThat(find(FindingCode.REPLICA_RECOVERING).nodes()).containsExactly(1);
-        assertThat(find(FindingCode.REPLICA_FENCED).nodes()).containsExactly(3);
+        assertThat(find(HealthCode.NO_LEADER_ALL_NEEDED).nodes()).containsExactly(1, 3);
+        assertThat(find(HealthCode.REPLICA_RECOVERING).nodes()).containsExactly(1);
+        assertThat(find(HealthCode.REPLICA_FENCED).nodes()).containsExactly(3);
     }
 
     @Test
@@ -145,7 +146,7 @@ class PartitionFindingsTest {
         scenario.removeLeader();
         scenario.isr = List.of();
 
-        var finding = find(FindingCode.NO_LEADER_NONE_COMPLETE);
+        var finding = find(HealthCode.NO_LEADER_NONE_COMPLETE);
 
         assertThat(finding.advice()).contains("loses", "weir topic salvage t --partition 0");
         assertThat(finding.command())
@@ -157,7 +158,7 @@ class PartitionFindingsTest {
         scenario.removeLeader();
         scenario.isr = List.of(2);
 
-        assertThat(find(FindingCode.REPLICA_UNUSABLE).nodes()).containsExactly(2);
+        assertThat(find(HealthCode.REPLICA_UNUSABLE).nodes()).containsExactly(2);
     }
 
     // ---- Leader problems
@@ -166,7 +167,7 @@ class PartitionFindingsTest {
     void reportsUnresponsiveLeaderWithCause() {
         scenario.leaderUnavailableCause = Optional.of("it does not answer");
 
-        assertThat(onlyFinding().code()).isEqualTo(FindingCode.LEADER_UNRESPONSIVE);
+        assertThat(onlyFinding().code()).isEqualTo(HealthCode.LEADER_UNRESPONSIVE);
         assertThat(onlyFinding().nodes()).containsExactly(1);
         assertThat(onlyFinding().cause()).endsWith("it does not answer");
     }
@@ -176,14 +177,14 @@ class PartitionFindingsTest {
         scenario.leaderUnavailableCause = Optional.of("it does not answer");
         scenario.isr = List.of(1, 2);
 
-        assertThat(find(FindingCode.REPLICA_CATCHING_UP).nodes()).containsExactly(3);
+        assertThat(find(HealthCode.REPLICA_CATCHING_UP).nodes()).containsExactly(3);
     }
 
     @Test
     void reportsMissingController() {
         scenario.hasController = false;
 
-        assertThat(onlyFinding().code()).isEqualTo(FindingCode.NO_CONTROLLER);
+        assertThat(onlyFinding().code()).isEqualTo(HealthCode.NO_CONTROLLER);
         assertThat(onlyFinding().command()).isEqualTo("weir cluster quorum");
     }
 
@@ -192,7 +193,7 @@ class PartitionFindingsTest {
         scenario.isr = List.of(1, 2);
         scenario.replicaAhead(3, 116, false);
 
-        var finding = find(FindingCode.REPLICA_AHEAD);
+        var finding = find(HealthCode.REPLICA_AHEAD);
 
         assertThat(finding.nodes()).containsExactly(3);
         assertThat(finding.cause()).contains("offset 116", "node 1");
@@ -209,7 +210,7 @@ class PartitionFindingsTest {
         scenario.isr = List.of(1, 2);
         scenario.replicaAhead(3, 116, true);
 
-        var finding = find(FindingCode.REPLICA_CATCHING_UP);
+        var finding = find(HealthCode.REPLICA_CATCHING_UP);
 
         assertThat(finding.cause()).contains("offset 116", "quarantine");
         assertThat(finding.advice()).contains("the disk of node 3");
@@ -220,21 +221,21 @@ class PartitionFindingsTest {
     void reportsOfflineLeaderDirectory() {
         scenario.role = new ReplicaRole.Offline(1, 3, "input/output error", true, true);
 
-        assertThat(onlyFinding().code()).isEqualTo(FindingCode.LOG_DIR_OFFLINE);
+        assertThat(onlyFinding().code()).isEqualTo(HealthCode.LOG_DIR_OFFLINE);
     }
 
     @Test
     void reportsFullDisk() {
         scenario.isFull = true;
 
-        assertThat(onlyFinding().code()).isEqualTo(FindingCode.LOG_DIR_FULL);
+        assertThat(onlyFinding().code()).isEqualTo(HealthCode.LOG_DIR_FULL);
     }
 
     @Test
     void reportsCorruptionAndWhetherItCanBeRepaired() {
         scenario.isCorrupt = true;
 
-        assertThat(onlyFinding().code()).isEqualTo(FindingCode.RECORD_CORRUPT);
+        assertThat(onlyFinding().code()).isEqualTo(HealthCode.RECORD_CORRUPT);
         assertThat(onlyFinding().cause()).contains("another replica");
 
         scenario.isr = List.of(1);
@@ -248,7 +249,7 @@ class PartitionFindingsTest {
         scenario.role = new ReplicaRole.Leader(1, 3, 100);
         scenario.highWatermark = 90;
 
-        assertThat(onlyFinding().code()).isEqualTo(FindingCode.HIGH_WATERMARK_NOT_READY);
+        assertThat(onlyFinding().code()).isEqualTo(HealthCode.HIGH_WATERMARK_NOT_READY);
         assertThat(onlyFinding().measures())
                 .isEqualTo(Map.of(Measure.OFFSET, 100L, Measure.RECORDS, 10L));
     }
@@ -262,7 +263,7 @@ class PartitionFindingsTest {
         scenario.fenced(3);
         scenario.set(new ConfigScope.Cluster(), "min.insync.replicas", "2");
 
-        var finding = find(FindingCode.NOT_ENOUGH_REPLICAS);
+        var finding = find(HealthCode.NOT_ENOUGH_REPLICAS);
 
         assertThat(finding.nodes()).containsExactly(2, 3);
         assertThat(finding.cause())
@@ -280,7 +281,7 @@ class PartitionFindingsTest {
     void underMinIsrNamesDefaultSetting() {
         scenario.isr = List.of(1);
 
-        assertThat(find(FindingCode.NOT_ENOUGH_REPLICAS).settings())
+        assertThat(find(HealthCode.NOT_ENOUGH_REPLICAS).settings())
                 .containsExactly(new EffectiveSetting("min.insync.replicas", "2", Source.DEFAULT));
     }
 
@@ -291,7 +292,7 @@ class PartitionFindingsTest {
         scenario.fenced(3);
         scenario.set(new ConfigScope.Topic(PartitionScenario.TOPIC), "min.insync.replicas", "5");
 
-        var finding = find(FindingCode.NOT_ENOUGH_REPLICAS);
+        var finding = find(HealthCode.NOT_ENOUGH_REPLICAS);
 
         assertThat(finding.measures()).isEqualTo(Map.of(Measure.REPLICAS_NEEDED, 3L));
         assertThat(finding.advice()).startsWith("bring nodes 2 and 3 back");
@@ -306,7 +307,7 @@ class PartitionFindingsTest {
         scenario.replicaAt(2, 90, 700);
         scenario.replicaAt(3, 60, 2_500);
 
-        assertThat(onlyFinding().code()).isEqualTo(FindingCode.HIGH_WATERMARK_HELD_BACK);
+        assertThat(onlyFinding().code()).isEqualTo(HealthCode.HIGH_WATERMARK_HELD_BACK);
         assertThat(onlyFinding().nodes()).containsExactly(3);
         assertThat(onlyFinding().measures())
                 .isEqualTo(
@@ -326,7 +327,7 @@ class PartitionFindingsTest {
         scenario.highWatermark = 60;
         scenario.replicaAt(3, 60, PartitionFindings.COMMIT_DELAY_THRESHOLD_MS - 1);
 
-        assertThat(onlyFinding().code()).isEqualTo(FindingCode.HEALTHY);
+        assertThat(onlyFinding().code()).isEqualTo(HealthCode.HEALTHY);
     }
 
     @Test
@@ -338,7 +339,7 @@ class PartitionFindingsTest {
                 .contains("which has appended but not yet flushed the data");
 
         scenario.durability = Durability.REPLICATED;
-        assertThat(onlyFinding().code()).isEqualTo(FindingCode.HEALTHY);
+        assertThat(onlyFinding().code()).isEqualTo(HealthCode.HEALTHY);
     }
 
     @Test
@@ -356,7 +357,7 @@ class PartitionFindingsTest {
         scenario.replicaAt(1, 100, 60, 0);
         scenario.replicaAt(2, 100, 0);
 
-        assertThat(onlyFinding().code()).isEqualTo(FindingCode.HIGH_WATERMARK_HELD_BACK);
+        assertThat(onlyFinding().code()).isEqualTo(HealthCode.HIGH_WATERMARK_HELD_BACK);
         assertThat(onlyFinding().nodes()).containsExactly(1);
         assertThat(onlyFinding().command()).isEqualTo("weir cluster drain 1");
     }
@@ -368,7 +369,7 @@ class PartitionFindingsTest {
         scenario.isr = List.of(1, 2);
         scenario.fenced(3);
 
-        assertThat(onlyFinding().code()).isEqualTo(FindingCode.REPLICA_FENCED);
+        assertThat(onlyFinding().code()).isEqualTo(HealthCode.REPLICA_FENCED);
         assertThat(onlyFinding().nodes()).containsExactly(3);
     }
 
@@ -377,7 +378,7 @@ class PartitionFindingsTest {
         scenario.isr = List.of(1, 2);
         scenario.stopped(3);
 
-        assertThat(onlyFinding().code()).isEqualTo(FindingCode.REPLICA_STOPPED);
+        assertThat(onlyFinding().code()).isEqualTo(HealthCode.REPLICA_STOPPED);
     }
 
     @Test
@@ -386,7 +387,7 @@ class PartitionFindingsTest {
         scenario.directoryFailed(3);
         scenario.fenced(3);
 
-        assertThat(onlyFinding().code()).isEqualTo(FindingCode.REPLICA_DIRECTORY_FAILED);
+        assertThat(onlyFinding().code()).isEqualTo(HealthCode.REPLICA_DIRECTORY_FAILED);
     }
 
     @Test
@@ -394,7 +395,7 @@ class PartitionFindingsTest {
         scenario.isr = List.of(1, 2);
         scenario.removed(3);
 
-        assertThat(onlyFinding().code()).isEqualTo(FindingCode.REPLICA_UNREGISTERED);
+        assertThat(onlyFinding().code()).isEqualTo(HealthCode.REPLICA_UNREGISTERED);
     }
 
     @Test
@@ -402,7 +403,7 @@ class PartitionFindingsTest {
         scenario.isr = List.of(1, 2);
         scenario.replicaWithoutSession(3, 12_000);
 
-        assertThat(onlyFinding().code()).isEqualTo(FindingCode.REPLICA_WITHOUT_SESSION);
+        assertThat(onlyFinding().code()).isEqualTo(HealthCode.REPLICA_WITHOUT_SESSION);
         assertThat(onlyFinding().cause())
                 .contains("is not replicating from node 1", "127.0.0.1:9501");
     }
@@ -412,7 +413,7 @@ class PartitionFindingsTest {
         scenario.isr = List.of(1, 2);
         scenario.replicaAt(3, 40, 12_000);
 
-        assertThat(onlyFinding().code()).isEqualTo(FindingCode.REPLICA_CATCHING_UP);
+        assertThat(onlyFinding().code()).isEqualTo(HealthCode.REPLICA_CATCHING_UP);
         assertThat(onlyFinding().measures())
                 .isEqualTo(
                         Map.of(
@@ -430,6 +431,6 @@ class PartitionFindingsTest {
         scenario.logEnd = 105;
         scenario.replicaAt(3, 100, 20);
 
-        assertThat(onlyFinding().code()).isEqualTo(FindingCode.REPLICA_JOINING);
+        assertThat(onlyFinding().code()).isEqualTo(HealthCode.REPLICA_JOINING);
     }
 }

@@ -3,6 +3,8 @@ package dev.weir.broker.operations.diagnostics.explain.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.foundation.problem.core.HealthCode;
+
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
@@ -19,7 +21,7 @@ class ReassignmentFindingsTest {
     }
 
     /// Asserts the codes of the findings, and returns the last one.
-    private Finding lastOf(FindingCode... codes) {
+    private Finding lastOf(HealthCode... codes) {
         var findings = PartitionFindings.of(scenario.facts());
         assertThat(findings).extracting(Finding::code).containsExactly(codes);
         return findings.getLast();
@@ -29,7 +31,7 @@ class ReassignmentFindingsTest {
     void reportsProgressInsteadOfALaggingReplica() {
         scenario.replicaAt(4, PartitionScenario.LOG_START + 33, 60_000);
 
-        assertThat(lastOf(FindingCode.HEALTHY, FindingCode.REASSIGNING).cause())
+        assertThat(lastOf(HealthCode.HEALTHY, HealthCode.REASSIGNING).cause())
                 .isEqualTo(
                         "the partition is being reassigned to node 4, about 12 GB of 33 GB copied;"
                                 + " it waits for node 4 to catch up");
@@ -39,7 +41,7 @@ class ReassignmentFindingsTest {
     void queuedReassignmentWaitsForOtherPartitions() {
         scenario.added = List.of();
 
-        assertThat(lastOf(FindingCode.HEALTHY, FindingCode.REASSIGNING).cause())
+        assertThat(lastOf(HealthCode.HEALTHY, HealthCode.REASSIGNING).cause())
                 .endsWith(
                         "0 B of 33 GB copied; it waits for other partitions to finish copying to"
                                 + " node 4");
@@ -51,7 +53,7 @@ class ReassignmentFindingsTest {
         scenario.replicaAt(2, 50, 60_000);
         scenario.replicaAt(4, 50, 60_000);
 
-        assertThat(lastOf(FindingCode.REPLICA_CATCHING_UP, FindingCode.REASSIGNING).cause())
+        assertThat(lastOf(HealthCode.REPLICA_CATCHING_UP, HealthCode.REASSIGNING).cause())
                 .endsWith("nodes 2 and 4 to catch up");
     }
 
@@ -59,7 +61,7 @@ class ReassignmentFindingsTest {
     void reportsNewReplicaThatCannotReachTheLeader() {
         scenario.replicaWithoutSession(4, 60_000);
 
-        assertThat(lastOf(FindingCode.REPLICA_WITHOUT_SESSION, FindingCode.REASSIGNING).cause())
+        assertThat(lastOf(HealthCode.REPLICA_WITHOUT_SESSION, HealthCode.REASSIGNING).cause())
                 .doesNotContain("copied");
     }
 
@@ -68,7 +70,7 @@ class ReassignmentFindingsTest {
         scenario.added = List.of();
         scenario.fenced(4);
 
-        var finding = lastOf(FindingCode.REASSIGNMENT_BLOCKED);
+        var finding = lastOf(HealthCode.REASSIGNMENT_BLOCKED);
         assertThat(finding.cause()).endsWith("it is blocked, because the target node 4 is down");
         assertThat(finding.nodes()).containsExactly(4);
     }
@@ -78,9 +80,7 @@ class ReassignmentFindingsTest {
         scenario.directoryFailed(4);
 
         assertThat(
-                        lastOf(
-                                        FindingCode.REPLICA_DIRECTORY_FAILED,
-                                        FindingCode.REASSIGNMENT_BLOCKED)
+                        lastOf(HealthCode.REPLICA_DIRECTORY_FAILED, HealthCode.REASSIGNMENT_BLOCKED)
                                 .advice())
                 .startsWith("repair the disk and restart node 4");
     }

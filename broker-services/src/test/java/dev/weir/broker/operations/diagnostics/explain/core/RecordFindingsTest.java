@@ -3,6 +3,7 @@ package dev.weir.broker.operations.diagnostics.explain.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.operations.diagnostics.explain.core.Finding.Measure;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.metadata.config.ConfigResolver.Source;
@@ -35,7 +36,7 @@ class RecordFindingsTest {
 
     @Test
     void recordBelowHighWatermarkIsReadable() {
-        assertThat(onlyFinding(99, STORED).code()).isEqualTo(FindingCode.RECORD_READABLE);
+        assertThat(onlyFinding(99, STORED).code()).isEqualTo(HealthCode.RECORD_READABLE);
     }
 
     @Test
@@ -45,7 +46,7 @@ class RecordFindingsTest {
         scenario.replicaAt(2, 95, 3);
         scenario.replicaAt(3, 60, 5);
 
-        assertThat(onlyFinding(95, STORED).code()).isEqualTo(FindingCode.RECORD_NOT_COMMITTED);
+        assertThat(onlyFinding(95, STORED).code()).isEqualTo(HealthCode.RECORD_NOT_COMMITTED);
         assertThat(onlyFinding(95, STORED).nodes()).containsExactly(2, 3);
         assertThat(onlyFinding(94, STORED).nodes()).containsExactly(3);
         assertThat(onlyFinding(94, STORED).cause()).endsWith("it is waiting for node 3");
@@ -62,7 +63,7 @@ class RecordFindingsTest {
 
         assertThat(findings.getFirst().nodes()).containsExactly(2, 3);
         assertThat(findings.stream().map(Finding::code))
-                .startsWith(FindingCode.RECORD_NOT_COMMITTED, FindingCode.NOT_ENOUGH_REPLICAS);
+                .startsWith(HealthCode.RECORD_NOT_COMMITTED, HealthCode.NOT_ENOUGH_REPLICAS);
     }
 
     @Test
@@ -71,7 +72,7 @@ class RecordFindingsTest {
 
         var finding = onlyFinding(3, new OffsetInspection.Removed(10));
 
-        assertThat(finding.code()).isEqualTo(FindingCode.RECORD_REMOVED);
+        assertThat(finding.code()).isEqualTo(HealthCode.RECORD_REMOVED);
         assertThat(finding.settings())
                 .containsExactly(new EffectiveSetting("retention.ms", "5000", Source.TOPIC));
         assertThat(finding.cause()).contains("retention.ms=5000 (topic)");
@@ -94,18 +95,18 @@ class RecordFindingsTest {
 
         var deleted = onlyFinding(7, new OffsetInspection.Removed(10));
 
-        assertThat(deleted.code()).isEqualTo(FindingCode.RECORD_DELETED);
+        assertThat(deleted.code()).isEqualTo(HealthCode.RECORD_DELETED);
         assertThat(deleted.settings()).isEmpty();
         assertThat(deleted.measures()).isEqualTo(Map.of(Measure.OFFSET, 8L));
         assertThat(onlyFinding(8, new OffsetInspection.Removed(10)).code())
-                .isEqualTo(FindingCode.RECORD_REMOVED);
+                .isEqualTo(HealthCode.RECORD_REMOVED);
     }
 
     @Test
     void gapInATopicThatIsNotCompactedIsReportedAsMissing() {
         var finding = onlyFinding(50, new OffsetInspection.Compacted(57));
 
-        assertThat(finding.code()).isEqualTo(FindingCode.RECORD_MISSING);
+        assertThat(finding.code()).isEqualTo(HealthCode.RECORD_MISSING);
         assertThat(finding.measures()).isEqualTo(Map.of(Measure.OFFSET, 57L));
     }
 
@@ -115,7 +116,7 @@ class RecordFindingsTest {
 
         var finding = onlyFinding(50, new OffsetInspection.Compacted(57));
 
-        assertThat(finding.code()).isEqualTo(FindingCode.RECORD_COMPACTED);
+        assertThat(finding.code()).isEqualTo(HealthCode.RECORD_COMPACTED);
         assertThat(finding.settings())
                 .containsExactly(new EffectiveSetting("cleanup.policy", "compact", Source.TOPIC));
         assertThat(finding.measures()).isEqualTo(Map.of(Measure.OFFSET, 57L));
@@ -133,14 +134,14 @@ class RecordFindingsTest {
     @Test
     void reportsControlBatch() {
         assertThat(onlyFinding(95, new OffsetInspection.Control(BATCH)).code())
-                .isEqualTo(FindingCode.RECORD_IS_CONTROL);
+                .isEqualTo(HealthCode.RECORD_IS_CONTROL);
     }
 
     @Test
     void offsetBeyondLogEndIsNotWritten() {
         var finding = onlyFinding(200, new OffsetInspection.Unwritten(100));
 
-        assertThat(finding.code()).isEqualTo(FindingCode.RECORD_NOT_WRITTEN);
+        assertThat(finding.code()).isEqualTo(HealthCode.RECORD_NOT_WRITTEN);
         assertThat(finding.measures()).isEqualTo(Map.of(Measure.OFFSET, 100L));
     }
 
@@ -148,13 +149,13 @@ class RecordFindingsTest {
     void corruptBatchNamesItsNode() {
         var finding = onlyFinding(95, new OffsetInspection.Corrupt());
 
-        assertThat(finding.code()).isEqualTo(FindingCode.RECORD_CORRUPT);
+        assertThat(finding.code()).isEqualTo(HealthCode.RECORD_CORRUPT);
         assertThat(finding.nodes()).containsExactly(1);
     }
 
     @Test
     void unreadableRecordIsReportedAsOfflineDirectory() {
         assertThat(onlyFinding(95, new OffsetInspection.Unreadable()).code())
-                .isEqualTo(FindingCode.LOG_DIR_OFFLINE);
+                .isEqualTo(HealthCode.LOG_DIR_OFFLINE);
     }
 }

@@ -3,6 +3,7 @@ package dev.weir.broker.operations.diagnostics.explain.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.operations.diagnostics.explain.core.ShareGroupFindings.Backlog;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.Counts;
@@ -30,10 +31,10 @@ class ShareGroupFindingsTest {
     void groupIsHealthyOnlyIfItsBacklogIsKnown() {
         assertThat(findings(Limit.NONE, Map.of(ID, new Backlog(0, 0))).ofGroup())
                 .extracting(Finding::code)
-                .containsExactly(FindingCode.GROUP_HEALTHY);
+                .containsExactly(HealthCode.GROUP_HEALTHY);
         assertThat(findings(Limit.NONE, Map.of()).ofGroup())
                 .extracting(Finding::code)
-                .containsExactly(FindingCode.GROUP_PARTITIONS_UNAVAILABLE);
+                .containsExactly(HealthCode.GROUP_PARTITIONS_UNAVAILABLE);
     }
 
     @Test
@@ -42,7 +43,7 @@ class ShareGroupFindingsTest {
 
         assertThat(findings)
                 .extracting(Finding::code)
-                .containsExactly(FindingCode.GROUP_RECORDS_REMOVED, FindingCode.SHARE_BACKLOG);
+                .containsExactly(HealthCode.GROUP_RECORDS_REMOVED, HealthCode.SHARE_BACKLOG);
         assertThat(findings)
                 .extracting(each -> each.measures().get(Finding.Measure.RECORDS))
                 .containsExactly(7L, 3L);

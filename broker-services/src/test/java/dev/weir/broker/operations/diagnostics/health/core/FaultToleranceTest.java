@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.security.core.Visibility;
 import dev.weir.broker.operations.diagnostics.health.core.ClusterHealth.Status;
-import dev.weir.broker.operations.diagnostics.health.core.ClusterNotice.Code;
 import dev.weir.broker.operations.diagnostics.health.core.FaultTolerance.Impact;
 import dev.weir.metadata.record.BrokerMembership;
 
@@ -36,7 +35,7 @@ class FaultToleranceTest {
         cluster.isr = replicas;
     }
 
-    private void assertHealthyWith(Code... notices) {
+    private void assertHealthyWith(HealthCode... notices) {
         var health = health();
         assertThat(health.status()).isEqualTo(Status.HEALTHY);
         assertThat(health.isReady()).isTrue();
@@ -57,7 +56,7 @@ class FaultToleranceTest {
     void twoVotersInOneRackNameOtherVoters() {
         layout("aabbcc", List.of(1, 2, 3), List.of(1, 4, 6));
 
-        assertHealthyWith(Code.QUORUM_NOT_FAULT_TOLERANT);
+        assertHealthyWith(HealthCode.QUORUM_NOT_FAULT_TOLERANT);
         assertThat(health().notices().getFirst().title()).isEqualTo("2 of 3 voters are in rack a");
         assertThat(tolerance().nodeLoss()).isEqualTo(SURVIVES);
         assertThat(tolerance().rackLoss()).contains(new Impact(false, 0));
@@ -68,13 +67,13 @@ class FaultToleranceTest {
     void twoReplicasInOneRackNameTheBalanceUntilItHasStarted() {
         layout("aabbcc", List.of(1, 3, 5), List.of(1, 3, 4));
 
-        assertHealthyWith(Code.REPLICAS_SHARE_RACK);
+        assertHealthyWith(HealthCode.REPLICAS_SHARE_RACK);
         assertThat(tolerance().rackLoss()).contains(new Impact(true, 1));
         assertThat(tolerance().commands()).containsExactly("weir cluster balance");
 
         cluster.target = List.of(1, 3, 5);
         cluster.added = List.of(5);
-        assertHealthyWith(Code.REASSIGNMENTS_RUNNING);
+        assertHealthyWith(HealthCode.REASSIGNMENTS_RUNNING);
         assertThat(tolerance().rackLoss()).contains(new Impact(true, 1));
     }
 
@@ -120,7 +119,7 @@ class FaultToleranceTest {
         layout("---", List.of(1, 2), List.of(1, 2));
         cluster.membership(3, BrokerMembership.DECOMMISSIONED);
 
-        assertHealthyWith(Code.NODE_DECOMMISSIONED);
+        assertHealthyWith(HealthCode.NODE_DECOMMISSIONED);
         assertThat(tolerance().nodeLoss()).isEqualTo(new Impact(false, 1));
     }
 
@@ -128,7 +127,7 @@ class FaultToleranceTest {
     void twoRacksAreHealthyAndHaveNoCommand() {
         layout("aabb", List.of(1, 2, 3), List.of(1, 2, 3));
 
-        assertHealthyWith(Code.TOO_FEW_RACKS);
+        assertHealthyWith(HealthCode.TOO_FEW_RACKS);
         assertThat(tolerance().nodeLoss()).isEqualTo(SURVIVES);
         assertThat(tolerance().rackLoss()).contains(new Impact(false, 1));
         assertThat(tolerance().commands()).isEmpty();
@@ -146,18 +145,18 @@ class FaultToleranceTest {
     void rackLossIsUnknownIfANodeHasNoRack() {
         cluster.racks("ab-");
 
-        assertHealthyWith(Code.NODES_WITHOUT_RACK);
+        assertHealthyWith(HealthCode.NODES_WITHOUT_RACK);
         assertThat(tolerance().rackLoss()).isEmpty();
     }
 
     @Test
     void topicsWithOneOrTwoReplicasAreHealthyAndNameTheReplicationFactor() {
         layout("---", List.of(1, 2, 3), List.of(1));
-        assertHealthyWith(Code.SINGLE_REPLICA_TOPICS);
+        assertHealthyWith(HealthCode.SINGLE_REPLICA_TOPICS);
         assertThat(tolerance().nodeLoss()).isEqualTo(new Impact(true, 1));
 
         layout("---", List.of(1, 2, 3), List.of(1, 2));
-        assertHealthyWith(Code.TOPICS_WITHOUT_SPARE_REPLICA);
+        assertHealthyWith(HealthCode.TOPICS_WITHOUT_SPARE_REPLICA);
         assertThat(tolerance().nodeLoss()).isEqualTo(new Impact(true, 1));
         assertThat(tolerance().commands())
                 .containsExactly("weir topic alter t --replication-factor 3");
@@ -167,7 +166,7 @@ class FaultToleranceTest {
     void minimumThatNoPlacementCanKeepNamesTheSettingInsteadOfTheBalance() {
         layout("aabbcc", List.of(1, 3, 5), List.of(1, 2, 3, 5));
 
-        assertHealthyWith(Code.TOPICS_WITHOUT_SPARE_REPLICA);
+        assertHealthyWith(HealthCode.TOPICS_WITHOUT_SPARE_REPLICA);
         assertThat(tolerance().commands())
                 .containsExactly("weir topic alter t --config min.insync.replicas=2");
     }
@@ -192,7 +191,7 @@ class FaultToleranceTest {
     @Test
     void hiddenTopicIsOnlyCounted() {
         layout("aabbcc", List.of(1, 3, 5), List.of(1, 2));
-        assertHealthyWith(Code.TOPICS_WITHOUT_SPARE_REPLICA, Code.REPLICAS_SHARE_RACK);
+        assertHealthyWith(HealthCode.TOPICS_WITHOUT_SPARE_REPLICA, HealthCode.REPLICAS_SHARE_RACK);
 
         cluster.visibility = new Visibility(_ -> false, _ -> true);
 

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.operations.diagnostics.health.core.ClusterHealth.Counts;
 import dev.weir.broker.operations.diagnostics.health.core.ClusterHealth.Status;
-import dev.weir.broker.operations.diagnostics.health.core.ClusterNotice.Code;
 import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.PartitionCreated;
@@ -45,7 +44,7 @@ class ReassignmentHealthTest {
                 .orElseThrow();
     }
 
-    private ClusterNotice notice(Code code) {
+    private ClusterNotice notice(HealthCode code) {
         assertThat(health().status()).isEqualTo(Status.HEALTHY);
         return health().notices().stream()
                 .filter(each -> each.code() == code)
@@ -57,7 +56,7 @@ class ReassignmentHealthTest {
     void runningReassignmentIsHealthyAndNotUnderReplicated() {
         reassignFrom3To4();
 
-        assertThat(notice(Code.REASSIGNMENTS_RUNNING).title())
+        assertThat(notice(HealthCode.REASSIGNMENTS_RUNNING).title())
                 .isEqualTo("1 partition is being reassigned");
         assertThat(health().isReady()).isTrue();
         assertThat(health().detail()).contains("no partition is under-replicated");
@@ -189,7 +188,7 @@ class ReassignmentHealthTest {
     @Test
     void stoppedDecommissionedNodeIsNoOutage() {
         cluster.membership(4, BrokerMembership.DECOMMISSIONED);
-        assertThat(notice(Code.NODE_DECOMMISSIONED).title())
+        assertThat(notice(HealthCode.NODE_DECOMMISSIONED).title())
                 .isEqualTo("Node 4 is decommissioned and can be switched off");
 
         cluster.node(4).responds = false;
@@ -204,16 +203,16 @@ class ReassignmentHealthTest {
     @Test
     void advisesRepeatingDecommissionUnlessAllReplicasAreBeingReassigned() {
         cluster.membership(4, BrokerMembership.DECOMMISSIONING);
-        assertThat(notice(Code.DECOMMISSION_UNFINISHED).detail())
+        assertThat(notice(HealthCode.DECOMMISSION_UNFINISHED).detail())
                 .contains("no replicas left", "run 'weir cluster decommission 4' again");
 
         cluster.membership(4, BrokerMembership.ACTIVE);
         cluster.membership(3, BrokerMembership.DECOMMISSIONING);
-        assertThat(notice(Code.DECOMMISSION_UNFINISHED).detail())
+        assertThat(notice(HealthCode.DECOMMISSION_UNFINISHED).detail())
                 .contains("No reassignment removes its replicas of 1 partition");
 
         reassignFrom3To4();
-        assertThat(notice(Code.NODE_DECOMMISSIONING).title())
+        assertThat(notice(HealthCode.NODE_DECOMMISSIONING).title())
                 .isEqualTo("Node 3 is being decommissioned");
     }
 
@@ -221,14 +220,14 @@ class ReassignmentHealthTest {
     void namesSingleReplicaTopicsOnlyIfThreeNodesCanHoldReplicas() {
         cluster.replicas = List.of(1);
         cluster.isr = List.of(1);
-        assertThat(notice(Code.SINGLE_REPLICA_TOPICS).command())
+        assertThat(notice(HealthCode.SINGLE_REPLICA_TOPICS).command())
                 .isEqualTo("weir topic alter t --replication-factor 3");
 
         cluster.membership(3, BrokerMembership.DECOMMISSIONING);
         cluster.membership(4, BrokerMembership.DECOMMISSIONING);
         assertThat(health().notices())
                 .extracting(ClusterNotice::code)
-                .doesNotContain(Code.SINGLE_REPLICA_TOPICS);
+                .doesNotContain(HealthCode.SINGLE_REPLICA_TOPICS);
     }
 
     @Test
@@ -238,7 +237,7 @@ class ReassignmentHealthTest {
         assertThat(health().notices()).isEmpty();
 
         cluster.node(4).maxFeatureLevel = higher;
-        assertThat(notice(Code.UPGRADE_NOT_FINALIZED).command())
+        assertThat(notice(HealthCode.UPGRADE_NOT_FINALIZED).command())
                 .isEqualTo("weir cluster upgrade --finalize");
     }
 }

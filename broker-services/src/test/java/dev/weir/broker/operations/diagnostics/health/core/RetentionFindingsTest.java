@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.security.core.Visibility;
 import dev.weir.broker.operations.diagnostics.health.core.ClusterHealth.Status;
-import dev.weir.broker.operations.diagnostics.health.core.ClusterNotice.Code;
 import dev.weir.broker.operations.diagnostics.status.core.ShareProgress;
 import dev.weir.broker.service.group.core.CommittedOffset;
 import dev.weir.common.DeletionBoundary;
@@ -54,7 +53,7 @@ class RetentionFindingsTest {
         cluster.logStartOffset = 60;
         cluster.groupAt("billing", 0, false, AT_TEN);
 
-        assertOnlyNotice(Code.IDLE_GROUP_MISSED_RECORDS);
+        assertOnlyNotice(HealthCode.GROUP_RECORDS_REMOVED);
         assertThat(health().skippedRecords()).contains(50L);
     }
 
@@ -64,7 +63,7 @@ class RetentionFindingsTest {
         cluster.logStartOffset = 60;
         cluster.groupAt("billing", 1, false, AT_TEN);
 
-        assertOnlyNotice(Code.IDLE_GROUP_MISSED_RECORDS);
+        assertOnlyNotice(HealthCode.GROUP_RECORDS_REMOVED);
     }
 
     @Test
@@ -99,7 +98,7 @@ class RetentionFindingsTest {
         cluster.group("recent", 0, false, 5 * DAY_MS, 5 * DAY_MS);
         cluster.group("billing", 0, false, 6 * DAY_MS, 6 * DAY_MS);
 
-        assertOnlyNotice(Code.IDLE_GROUP_RECORDS_EXPIRING);
+        assertOnlyNotice(HealthCode.GROUP_RECORDS_EXPIRING);
         assertThat(health().notices().getFirst().title()).contains("billing", "t-0");
 
         cluster.configureTopic("cleanup.policy", "compact");
@@ -113,7 +112,7 @@ class RetentionFindingsTest {
         cluster.groupAt("near", 0, false, new CommittedOffset(200, "", 0));
         cluster.groupAt("far", 0, false, new CommittedOffset(300, "", 0));
 
-        assertOnlyNotice(Code.IDLE_GROUP_RECORDS_EXPIRING);
+        assertOnlyNotice(HealthCode.GROUP_RECORDS_EXPIRING);
         assertThat(health().notices().getFirst().title()).contains("near");
     }
 
@@ -126,7 +125,7 @@ class RetentionFindingsTest {
                 .singleElement()
                 .satisfies(
                         finding -> {
-                            assertThat(finding.code()).isEqualTo(HealthCode.SHARE_RECORDS_EXPIRING);
+                            assertThat(finding.code()).isEqualTo(HealthCode.GROUP_RECORDS_EXPIRING);
                             assertThat(finding.title()).contains("workers", "t-0");
                         });
     }
@@ -136,7 +135,7 @@ class RetentionFindingsTest {
         cluster.logStartOffset = 60;
         cluster.shareGroup("workers", 0, 1, new ShareProgress.Position(20, 0));
 
-        assertOnlyNotice(Code.IDLE_GROUP_MISSED_RECORDS);
+        assertOnlyNotice(HealthCode.GROUP_RECORDS_REMOVED);
     }
 
     @Test
@@ -149,7 +148,7 @@ class RetentionFindingsTest {
         assertThat(health().skips()).hasSize(30);
     }
 
-    private void assertOnlyNotice(Code code) {
+    private void assertOnlyNotice(HealthCode code) {
         assertThat(health().status()).isEqualTo(Status.HEALTHY);
         assertThat(health().notices()).extracting(ClusterNotice::code).containsExactly(code);
     }
