@@ -6,6 +6,7 @@ import { commandLine, commandOption, nodeTime, OFFSET_FORMAT_HINT, parseOffset, 
 import { sentence } from "./group.js";
 
 const STATUS_BY_CODE = {
+  FINDING_CODE_POSSIBLE_DATA_LOSS: "degraded",
   FINDING_CODE_SHARE_DEAD_LETTERS_FAILING: "degraded",
   FINDING_CODE_SHARE_RECORDS_FAILING: "degraded",
   FINDING_CODE_GROUP_RECORDS_EXPIRING: "degraded",

@@ -146,7 +146,7 @@ public record ExplainService(
                         caller,
                         groups.targetOfExisting(group),
                         LeaderRequest.of(
-                                () -> shareGroups.record(group, id, offset, caller),
+                                () -> shareGroups.record(image(), group, id, offset, caller),
                                 (node, context) ->
                                         ExplainCodec.call(peers, node, context, id, offset, group)),
                         failure -> {
@@ -317,7 +317,7 @@ public record ExplainService(
                         failure ->
                                 isUnknownGroup(failure)
                                         ? shareGroups
-                                                .group(group, caller)
+                                                .group(image(), group, caller)
                                                 .thenApply(this::withoutGroup)
                                         : CompletableFuture.failedFuture(failure));
     }

@@ -13,6 +13,7 @@ import dev.weir.broker.service.share.model.ShareGroupDetails;
 import dev.weir.broker.service.share.model.ShareServices;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.ConfigResolver;
+import dev.weir.metadata.image.ClusterImage;
 import dev.weir.time.Clock;
 
 import java.util.HashMap;
@@ -36,15 +37,20 @@ public record ShareGroupExplainer(
     /// as a slow coordinator.
     private static final long BACKLOG_TIMEOUT_MS = 2_000;
 
-    CompletableFuture<List<Finding>> group(String group, RequestContext caller) {
+    CompletableFuture<List<Finding>> group(
+            ClusterImage image, String group, RequestContext caller) {
         return shares.admin()
                 .describe(group, true, bounded(caller))
-                .thenApplyAsync(details -> findings(details).ofGroup(), pool);
+                .thenApplyAsync(details -> findings(image, details).ofGroup(), pool);
     }
 
     /// The caller must already be authorized to describe the record's topic.
     CompletableFuture<List<Finding>> record(
-            String group, TopicIdPartition partition, long offset, RequestContext caller) {
+            ClusterImage image,
+            String group,
+            TopicIdPartition partition,
+            long offset,
+            RequestContext caller) {
         var inspect = new ShareEvent.Inspect(partition, offset);
         var described = shares.admin().describe(group, true, bounded(caller));
         return described
@@ -52,7 +58,7 @@ public record ShareGroupExplainer(
                 .thenApply(ShareResult.Inspected.class::cast)
                 .thenCombineAsync(
                         described,
-                        (state, details) -> findings(details).ofRecord(partition, state),
+                        (state, details) -> findings(image, details).ofRecord(partition, state),
                         pool);
     }
 
@@ -60,7 +66,7 @@ public record ShareGroupExplainer(
         return caller.withTimeout(Clock.SYSTEM.monotonicMs(), BACKLOG_TIMEOUT_MS);
     }
 
-    private ShareGroupFindings findings(ShareGroupDetails details) {
+    private ShareGroupFindings findings(ClusterImage image, ShareGroupDetails details) {
         var resolver = configs.get();
         long wallMs = System.currentTimeMillis();
         var backlogs = new HashMap<TopicIdPartition, Backlog>();
@@ -74,6 +80,10 @@ public record ShareGroupExplainer(
                                     id, new Backlog(each.logStartOffset(), each.lag(), warning));
                         });
         return new ShareGroupFindings(
-                details.group(), details.hasHiddenTopics(), details.deadLetterTopic(), backlogs);
+                image,
+                details.group(),
+                details.hasHiddenTopics(),
+                details.deadLetterTopic(),
+                backlogs);
     }
 }

@@ -3,6 +3,7 @@ package dev.weir.broker.operations.diagnostics.explain.core;
 
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.operations.diagnostics.explain.core.Finding.Measure;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.text.DisplayText;
 import dev.weir.replica.core.partition.Durability;
@@ -31,7 +32,9 @@ public final class PartitionFindings {
     /// Returns the findings for a partition, most important first. The list is never empty.
     public static List<Finding> of(PartitionFacts facts) {
         var findings = new ArrayList<>(problems(facts));
-        PartitionLossFinding.of(facts).ifPresent(findings::add);
+        var id = new TopicIdPartition(facts.topic().topicId(), facts.partition());
+        PartitionLossFinding.of(facts.image(), facts.topic().name(), id).ifPresent(findings::add);
+        PartitionLossFinding.ofRecovery(facts.image()).ifPresent(findings::add);
         var reassignment =
                 facts.state().isReassigning()
                         ? Optional.of(ReassignmentFindings.of(facts))

@@ -11,6 +11,7 @@ import dev.weir.replica.core.status.ReplicaProgress;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /// Diagnoses the record at one offset of a partition, for `weir explain record`: whether it is
 /// readable, uncommitted, behind a transaction, aborted, compacted, deleted, corrupt or not yet
@@ -54,10 +55,9 @@ public final class RecordFindings {
                                     ? compacted(facts, offsetText, next)
                                     : missing(facts, offsetText, next));
             case OffsetInspection.Removed(long start) ->
-                    List.of(
-                            offset < facts.state().deleted().endOffset()
-                                    ? deleted(facts, offsetText, start)
-                                    : removed(facts, offsetText, start));
+                    offset < facts.state().deleted().endOffset()
+                            ? List.of(deleted(facts, offsetText, start))
+                            : withRecovery(facts, removed(facts, offsetText, start));
             case OffsetInspection.Unwritten(long end) ->
                     List.of(
                             Finding.of(
@@ -73,7 +73,8 @@ public final class RecordFindings {
                                                     + " leader election")
                                     .withMeasure(Measure.OFFSET, end));
             case OffsetInspection.Remote(String failure) ->
-                    List.of(
+                    withRecovery(
+                            facts,
                             Finding.of(
                                             HealthCode.RECORD_NOT_DOWNLOADED,
                                             List.of(),
@@ -92,6 +93,13 @@ public final class RecordFindings {
                             PartitionFindings.directoryOffline(
                                     facts.state().leader().orElseThrow()));
         };
+    }
+
+    /// Reads below the local log start wait while a quorum recovery is unacknowledged.
+    private static List<Finding> withRecovery(PartitionFacts facts, Finding finding) {
+        return Stream.concat(
+                        Stream.of(finding), PartitionLossFinding.ofRecovery(facts.image()).stream())
+                .toList();
     }
 
     private static Finding readable(String offsetText, OffsetInspection.BatchHeader batch) {

@@ -9,6 +9,7 @@ import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.PartitionStat
 import dev.weir.broker.service.group.share.core.ShareResult;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.text.DisplayText;
+import dev.weir.metadata.image.ClusterImage;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -24,6 +25,7 @@ import java.util.function.ToLongFunction;
 /// @param deadLetterTopic empty if there is none, or the caller may not describe it
 /// @param backlogs lacks the partitions whose backlog is unknown
 public record ShareGroupFindings(
+        ClusterImage image,
         ShareGroupSnapshot group,
         boolean hasHiddenTopics,
         String deadLetterTopic,
@@ -149,6 +151,11 @@ public record ShareGroupFindings(
 
     private List<Finding> obstacles(List<PartitionState> partitions) {
         var findings = new ArrayList<Finding>();
+        partitions.stream()
+                .flatMap(each -> PartitionLossFinding.of(image, each.topic(), each.id()).stream())
+                .findFirst()
+                .ifPresent(findings::add);
+        PartitionLossFinding.ofRecovery(image).ifPresent(findings::add);
         recordsFailing(partitions).ifPresent(findings::add);
         expiring(partitions).ifPresent(findings::add);
         var failing =

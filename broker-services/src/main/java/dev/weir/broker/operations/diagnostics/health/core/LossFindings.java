@@ -26,18 +26,17 @@ final class LossFindings {
 
     static List<ClusterFinding> of(ClusterImage image, Visibility visibility) {
         var losses = UnacknowledgedLosses.of(image, _ -> true, visibility.topics());
-        var remedy = DisplayText.sentence(PartitionLossFinding.acknowledgeAdvice(""));
         var findings = new ArrayList<ClusterFinding>();
         if (losses.totalPartitions() > 0) {
-            findings.add(partitions(losses, remedy));
+            findings.add(partitions(losses));
         }
         if (losses.recoveryEpoch().isPresent()) {
-            findings.add(quorumRecovered(remedy));
+            findings.add(quorumRecovered());
         }
         return findings;
     }
 
-    private static ClusterFinding partitions(UnacknowledgedLosses losses, String remedy) {
+    private static ClusterFinding partitions(UnacknowledgedLosses losses) {
         var count = DisplayText.partitions(losses.totalPartitions());
         var problem = " may have lost acknowledged records";
         var example = losses.partitions().stream().findFirst();
@@ -50,23 +49,28 @@ final class LossFindings {
                                 ? "Partition " + name + problem
                                 : count + problem + ", " + name + " among them",
                         "A leader was elected although no replica was known to have all committed"
-                            + " records. Look for the missing records with 'weir quarantine list',"
-                            + " and restore or produce again what is missing. Reset the consumer"
-                            + " groups that had read the lost records, or they may skip new ones. "
-                                + remedy);
+                                + " records, or a share group found that records are missing. "
+                                + PartitionLossFinding.PARTITION_HOLD
+                                + ". Look for the missing records with 'weir quarantine list', and"
+                                + " restore or produce again what is missing. Reset the consumer"
+                                + " groups that had read the lost records, or they may skip new"
+                                + " ones. "
+                                + DisplayText.sentence(PartitionLossFinding.acknowledgeAdvice("")));
         return example.isPresent()
                 ? finding.withCommand(PREVIEW_COMMAND)
                 : finding.withheld(count + problem);
     }
 
-    private static ClusterFinding quorumRecovered(String remedy) {
+    private static ClusterFinding quorumRecovered() {
         return ClusterFinding.of(
                         HealthCode.QUORUM_RECOVERED,
                         Subject.cluster(),
                         "Records and metadata changes may have been lost in a quorum recovery",
                         "The cluster continues with the metadata of one voter, which may have been"
-                                + " out of date. Check the topics, configuration, users and ACLs. "
-                                + remedy)
+                                + " out of date. "
+                                + DisplayText.sentence(PartitionLossFinding.RECOVERY_HOLD)
+                                + " Check the topics, configuration, users and ACLs. "
+                                + DisplayText.sentence(PartitionLossFinding.RECOVERY_ADVICE))
                 .withCommand(PREVIEW_COMMAND);
     }
 }

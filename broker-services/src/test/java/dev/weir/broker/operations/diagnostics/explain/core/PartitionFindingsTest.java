@@ -41,6 +41,23 @@ class PartitionFindingsTest {
     }
 
     @Test
+    void unacknowledgedLossesSayWhatWaitsAndForWhichCommand() {
+        scenario.hasLoss = true;
+        scenario.isRecovered = true;
+
+        var findings = PartitionFindings.of(scenario.facts());
+
+        assertThat(findings)
+                .extracting(Finding::code)
+                .containsExactly(HealthCode.POSSIBLE_DATA_LOSS, HealthCode.POSSIBLE_DATA_LOSS);
+        assertThat(findings.getFirst().cause()).contains("Kafka share consumers get no records");
+        assertThat(findings.getFirst().advice())
+                .endsWith("acknowledge-loss --topic t --partition 0 --epoch 3'");
+        assertThat(findings.getLast().cause()).contains("local log start", "deletes no objects");
+        assertThat(findings.getLast().advice()).endsWith("acknowledge-loss --quorum-recovery'");
+    }
+
+    @Test
     void reportsHealthyPartition() {
         assertThat(onlyFinding().code()).isEqualTo(HealthCode.HEALTHY);
         assertThat(onlyFinding().cause())

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.operations.diagnostics.explain.core;
 
+import dev.weir.broker.operations.diagnostics.Recoveries;
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.Endpoint;
 import dev.weir.common.config.ConfigScope;
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerFenced;
@@ -55,6 +57,8 @@ final class PartitionScenario {
     List<Integer> target = List.of();
     long sizeBytes;
     long deletedBelow;
+    boolean hasLoss;
+    boolean isRecovered;
     boolean hasController = true;
     Optional<String> leaderUnavailableCause = Optional.empty();
 
@@ -189,8 +193,8 @@ final class PartitionScenario {
                                     new Endpoint("127.0.0.1", 9500 + node),
                                     Optional.empty(),
                                     List.of(directory(node)),
-                                    1,
-                                    1)));
+                                    FeatureLevels.MIN_WEIR_VERSION_LEVEL,
+                                    FeatureLevels.MAX_WEIR_VERSION_LEVEL)));
             records.add(new BrokerUnfenced(node, node));
         }
         records.add(new TopicCreated(TOPIC, "t"));
@@ -211,9 +215,11 @@ final class PartitionScenario {
                                 .leaderEpoch(3)
                                 .partitionEpoch(7)
                                 .deleted(new DeletionBoundary(deletedBelow, 3))
+                                .uncleanEpoch(hasLoss ? 3 : 0)
                                 .build()));
         records.addAll(extraRecords);
-        return ClusterImage.EMPTY.with(records);
+        var image = ClusterImage.EMPTY.with(records);
+        return isRecovered ? Recoveries.unacknowledged(image) : image;
     }
 
     private static UUID directory(int node) {

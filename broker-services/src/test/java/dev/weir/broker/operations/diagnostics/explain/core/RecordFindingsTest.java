@@ -35,6 +35,19 @@ class RecordFindingsTest {
     }
 
     @Test
+    void onlyRecordsBelowTheLocalLogStartWaitForAQuorumRecovery() {
+        scenario.isRecovered = true;
+
+        assertThat(findings(3, new OffsetInspection.Removed(10)))
+                .extracting(Finding::code)
+                .containsExactly(HealthCode.RECORD_REMOVED, HealthCode.POSSIBLE_DATA_LOSS);
+        assertThat(findings(3, new OffsetInspection.Remote("")))
+                .extracting(Finding::code)
+                .containsExactly(HealthCode.RECORD_NOT_DOWNLOADED, HealthCode.POSSIBLE_DATA_LOSS);
+        assertThat(onlyFinding(99, STORED).code()).isEqualTo(HealthCode.RECORD_READABLE);
+    }
+
+    @Test
     void recordBelowHighWatermarkIsReadable() {
         assertThat(onlyFinding(99, STORED).code()).isEqualTo(HealthCode.RECORD_READABLE);
     }

@@ -20,12 +20,31 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeMap;
-import java.util.UUID;
 
 /// Tests the diagnosis of a share group that has read one partition up to offset 10.
 class ShareGroupFindingsTest {
 
-    private static final TopicIdPartition ID = new TopicIdPartition(new UUID(1, 1), 0);
+    private static final TopicIdPartition ID = new TopicIdPartition(PartitionScenario.TOPIC, 0);
+
+    private final PartitionScenario scenario = new PartitionScenario();
+
+    @Test
+    void groupIsNotHealthyWhileALossIsUnacknowledged() {
+        scenario.hasLoss = true;
+        assertThat(findings(Limit.NONE, Map.of(ID, new Backlog(0, 0))).ofGroup())
+                .singleElement()
+                .extracting(Finding::advice)
+                .asString()
+                .contains("acknowledge-loss --topic jobs --partition 0");
+
+        scenario.hasLoss = false;
+        scenario.isRecovered = true;
+        assertThat(findings(Limit.NONE, Map.of(ID, new Backlog(0, 0))).ofGroup())
+                .singleElement()
+                .extracting(Finding::advice)
+                .asString()
+                .contains("acknowledge-loss --quorum-recovery");
+    }
 
     @Test
     void groupIsHealthyOnlyIfItsBacklogIsKnown() {
@@ -61,8 +80,7 @@ class ShareGroupFindingsTest {
         assertThat(findings.getLast().advice()).contains("share.partition.max.pending.records");
     }
 
-    private static ShareGroupFindings findings(
-            Limit limit, Map<TopicIdPartition, Backlog> backlogs) {
+    private ShareGroupFindings findings(Limit limit, Map<TopicIdPartition, Backlog> backlogs) {
         var partition =
                 new PartitionState(
                         "jobs",
@@ -81,6 +99,6 @@ class ShareGroupFindingsTest {
         var group =
                 new ShareGroupSnapshot(
                         "workers", 1, List.of(member), List.of(partition), new TreeMap<>());
-        return new ShareGroupFindings(group, false, "", backlogs);
+        return new ShareGroupFindings(scenario.facts().image(), group, false, "", backlogs);
     }
 }

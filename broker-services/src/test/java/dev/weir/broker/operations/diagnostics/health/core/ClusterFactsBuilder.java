@@ -3,6 +3,7 @@ package dev.weir.broker.operations.diagnostics.health.core;
 
 import dev.weir.broker.foundation.problem.core.NodeProblem;
 import dev.weir.broker.foundation.security.core.Visibility;
+import dev.weir.broker.operations.diagnostics.Recoveries;
 import dev.weir.broker.operations.diagnostics.status.OutageStartTracker;
 import dev.weir.broker.operations.diagnostics.status.core.ClusterStatus;
 import dev.weir.broker.operations.diagnostics.status.core.GroupLag.RecordPosition;
@@ -99,6 +100,7 @@ final class ClusterFactsBuilder {
     OptionalInt leaderId = OptionalInt.of(1);
     boolean isControllerActive = true;
     long controllerAheadBy;
+    boolean isRecovered;
     boolean hasKafkaGateway;
     boolean isLeaderCorrupt;
     Visibility visibility = Visibility.ALL;
@@ -341,6 +343,7 @@ final class ClusterFactsBuilder {
                 .filter(id -> !node(id).isRegistered)
                 .forEach(id -> records.add(new BrokerRemoved(id, id)));
         records.addAll(extraRecords);
-        return ClusterImage.EMPTY.with(records);
+        var image = ClusterImage.EMPTY.with(records);
+        return isRecovered ? Recoveries.unacknowledged(image) : image;
     }
 }

@@ -56,6 +56,26 @@ class LossHealthTest {
     }
 
     @Test
+    void findingsSayWhatWaitsAndForWhichCommand() {
+        assertThat(health().title()).startsWith("Some writes or reads may fail.");
+        assertThat(health().findings().getFirst().detail())
+                .contains("Kafka share consumers get no records")
+                .endsWith("run 'weir cluster acknowledge-loss'.");
+
+        cluster.isRecovered = true;
+        var recovery = health().findings().getLast();
+        assertThat(recovery.code()).isEqualTo(HealthCode.QUORUM_RECOVERED);
+        assertThat(recovery.detail())
+                .containsSubsequence(
+                        "Kafka share consumers get no records",
+                        "local log start",
+                        "deletes no objects",
+                        "restore remote.storage.url",
+                        "'weir cluster acknowledge-loss --quorum-recovery'");
+        assertThat(health().isReady()).isTrue();
+    }
+
+    @Test
     void findingEndsWhenEveryPartitionIsAcknowledged() {
         cluster.extraRecords.add(new LossAcknowledged(TOPIC_ID, 0, 4));
         assertThat(health().findings().getFirst().title()).startsWith("Partition secret-1 ");
