@@ -5,7 +5,6 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
-import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.common.Endpoint;
 
 import org.jspecify.annotations.Nullable;
@@ -151,14 +150,7 @@ public final class PeerTlsMonitor implements AutoCloseable {
 
     /// Returns [#failure] for the cluster's health.
     public Optional<NodeProblem> problem() {
-        return failure()
-                .map(
-                        text ->
-                                new NodeProblem(
-                                        HealthCode.PEER_TLS_FAILED,
-                                        Severity.DEGRADED,
-                                        text,
-                                        REMEDY));
+        return failure().map(text -> new NodeProblem(HealthCode.PEER_TLS_FAILED, text, REMEDY));
     }
 
     @Override

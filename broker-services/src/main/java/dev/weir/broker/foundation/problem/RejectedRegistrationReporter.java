@@ -3,7 +3,6 @@ package dev.weir.broker.foundation.problem;
 
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
-import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.metadata.controller.RejectedRegistration;
 import dev.weir.metadata.controller.core.CommandRejection;
 import dev.weir.metadata.image.ClusterImage;
@@ -38,7 +37,6 @@ public final class RejectedRegistrationReporter {
         return Optional.of(
                 new NodeProblem(
                         HealthCode.REGISTRATION_REJECTED,
-                        Severity.DEGRADED,
                         "the controller rejected a registration: "
                                 + rejection.rejection().message(),
                         "The running node is unaffected. See 'A node is refused as a duplicate' in"

@@ -5,7 +5,6 @@ import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.Failures;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
-import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.broker.foundation.security.AuditEvent;
 import dev.weir.broker.foundation.security.AuditLog;
 import dev.weir.time.Clock;
@@ -94,7 +93,6 @@ public final class AuditRecorder implements AuditLog {
         return Optional.of(
                 new NodeProblem(
                         HealthCode.AUDIT_LOG_FAILING,
-                        Severity.DEGRADED,
                         "its events are not being stored in the audit log (" + lastFailure + ")",
                         "Run 'weir explain partition %s 0', and check that topic's configuration. The node keeps a limited number of events until then."
                                 .formatted(AuditTopic.NAME)));

@@ -5,7 +5,6 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
-import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.time.Clock;
 
 import java.util.Optional;
@@ -42,7 +41,7 @@ final class SchemaFailureTracker {
         }
         lastMs = nowMs;
         var code = HealthCode.SCHEMAS_UNAVAILABLE;
-        latest = Optional.of(new NodeProblem(code, Severity.DEGRADED, message, remedy));
+        latest = Optional.of(new NodeProblem(code, message, remedy));
     }
 
     synchronized Optional<NodeProblem> problem() {

@@ -7,7 +7,6 @@ import dev.weir.broker.foundation.metrics.NodeMetrics;
 import dev.weir.broker.foundation.problem.NodeProblemRegistry;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
-import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.broker.service.transaction.core.TransactionEffect;
 import dev.weir.broker.service.transaction.core.TransactionStatistics;
 
@@ -84,7 +83,6 @@ public final class TransactionMonitor {
             problems.raise(
                     new NodeProblem(
                             HealthCode.TRANSACTIONAL_IDS_AT_LIMIT,
-                            Severity.DEGRADED,
                             "the transaction coordinator holds %d transactional ids, and has no memory for new ones of %s"
                                     .formatted(statistics.idCount(), owner),
                             "Find the application that creates them with 'weir transaction list',"
@@ -98,7 +96,6 @@ public final class TransactionMonitor {
             problems.raise(
                     new NodeProblem(
                             HealthCode.TRANSACTION_LONG_OPEN,
-                            Severity.DEGRADED,
                             "a transaction has been open for %d minutes, and readers of committed records wait for it"
                                     .formatted(statistics.oldestOpenMs(wallMs) / 60_000),
                             "Find it with 'weir transaction list --open-for 15m'. If its"

@@ -144,7 +144,6 @@ public final class CertificateMonitor implements AutoCloseable {
             problems.raise(
                     new NodeProblem(
                             HealthCode.TLS_RELOAD_FAILING,
-                            Severity.DEGRADED,
                             "its new TLS files are not in use: " + message,
                             "Correct the files. The node still uses the previous ones, but could"
                                     + " not start with these."));

@@ -4,7 +4,6 @@ package dev.weir.broker.operations.diagnostics.status;
 import dev.weir.broker.foundation.error.MessageSanitizer;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
-import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.broker.operations.diagnostics.status.core.DiskSharePolicy;
 import dev.weir.broker.operations.diagnostics.status.core.NodeReport;
 import dev.weir.common.TopicIdPartition;
@@ -93,7 +92,6 @@ public final class DiskShareMonitor {
         return Optional.of(
                 new NodeProblem(
                         HealthCode.OWNER_AT_DISK_LIMIT,
-                        Severity.DEGRADED,
                         MessageSanitizer.message(
                                 "a disk is nearly full, and rejects the writes for "
                                         + String.join(", ", owners)),

@@ -3,7 +3,6 @@ package dev.weir.broker.operations.diagnostics.status;
 
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
-import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.diskspace.DiskSpace;
 import dev.weir.time.Scheduler;
 
@@ -81,7 +80,6 @@ public final class DiskShortageMonitor {
             problems.add(
                     new NodeProblem(
                             HealthCode.DISK_FULL,
-                            Severity.BROKEN,
                             "the metadata disk at " + metadataDirectory + " is full",
                             "Free up space there. A voter stops voting once it has used up its"
                                     + " ballast."));
@@ -97,7 +95,6 @@ public final class DiskShortageMonitor {
         return Optional.of(
                 new NodeProblem(
                         isFull ? HealthCode.DISK_FULL : HealthCode.DISK_NEARLY_FULL,
-                        isFull ? Severity.BROKEN : Severity.DEGRADED,
                         "the disk at %s has only %d of %d inodes free"
                                 .formatted(directory, disk.freeInodes(), disk.totalInodes()),
                         "Delete files on that disk, or delete topics. With fewer than "

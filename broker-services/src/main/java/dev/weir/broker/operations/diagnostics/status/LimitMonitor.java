@@ -5,7 +5,6 @@ import dev.weir.broker.foundation.limits.ResourceUsageRegistry;
 import dev.weir.broker.foundation.limits.memory.TopicMemory;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
-import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.broker.service.group.core.GroupMemoryBudget;
 import dev.weir.common.limits.FairShare;
 import dev.weir.common.limits.LimitUsage;
@@ -73,10 +72,7 @@ public final class LimitMonitor {
         remedy.append("'weir cluster limits' shows all limits.");
         return Optional.of(
                 new NodeProblem(
-                        HealthCode.LIMIT_NEARLY_REACHED,
-                        Severity.DEGRADED,
-                        message.toString(),
-                        remedy.toString()));
+                        HealthCode.LIMIT_NEARLY_REACHED, message.toString(), remedy.toString()));
     }
 
     private static String format(long amount, LimitUsage.Unit unit) {

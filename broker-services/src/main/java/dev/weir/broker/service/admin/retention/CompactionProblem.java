@@ -3,7 +3,6 @@ package dev.weir.broker.service.admin.retention;
 
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
-import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.common.config.ConfigUnit;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
@@ -51,10 +50,7 @@ public final class CompactionProblem {
         }
         return Optional.of(
                 new NodeProblem(
-                        HealthCode.COMPACTION_BEHIND,
-                        Severity.DEGRADED,
-                        message.toString(),
-                        remedy.toString()));
+                        HealthCode.COMPACTION_BEHIND, message.toString(), remedy.toString()));
     }
 
     private static String describeBehind(List<CompactionStatus> behind, ClusterImage image) {
