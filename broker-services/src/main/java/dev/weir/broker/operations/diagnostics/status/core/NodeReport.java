@@ -80,31 +80,7 @@ public record NodeReport(
             List<Directory> directories,
             List<TrafficSample> traffic,
             List<ResourceUsage> resources,
-            List<LimitUsage> limits) {
-
-        /// Creates the information of a process whose incarnation is present.
-        public ProcessInfo(
-                String version,
-                Optional<UUID> incarnation,
-                long startedMs,
-                String clockWarning,
-                boolean isGcOverloaded,
-                List<Directory> directories,
-                List<TrafficSample> traffic,
-                List<ResourceUsage> resources,
-                List<LimitUsage> limits) {
-            this(
-                    version,
-                    incarnation.orElseThrow(),
-                    startedMs,
-                    clockWarning,
-                    isGcOverloaded,
-                    directories,
-                    traffic,
-                    resources,
-                    limits);
-        }
-    }
+            List<LimitUsage> limits) {}
 
     /// The disk space of a data directory.
     ///
