@@ -4,7 +4,11 @@ package dev.weir.mistakes;
 import dev.weir.broker.BrokerNode;
 import dev.weir.broker.TestNodeLauncher;
 import dev.weir.broker.foundation.config.BrokerConfig;
+import dev.weir.common.timeline.TimelineRelation;
 import dev.weir.log.checkpoint.BootId;
+import dev.weir.log.disk.Disk;
+import dev.weir.log.disk.RealDisk;
+import dev.weir.mistakes.model.MistakeTarget;
 import dev.weir.testkit.FileTrees;
 
 import io.grpc.Grpc;
@@ -13,6 +17,7 @@ import io.grpc.ManagedChannel;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -33,8 +38,18 @@ import java.util.function.Consumer;
 ///
 /// One thread calls the methods. If a node halts itself, its crash is simulated on a separate
 /// thread.
-final class Machine {
+final class Machine implements MistakeTarget {
     private static final long CLOSE_TIMEOUT_SECONDS = 60;
+
+    /// The runbook's messages for each mismatch of the metadata.
+    private static final Map<TimelineRelation, List<String>> MISMATCH_MESSAGES =
+            Map.of(
+                    TimelineRelation.DIVERGED,
+                    List.of(
+                            "the cluster metadata was rolled back",
+                            "the voter has not reached metadata"),
+                    TimelineRelation.OTHER_FORMATION,
+                    List.of("the cluster was formed again with the same id"));
 
     private final int id;
     private final Path directory;
@@ -58,7 +73,8 @@ final class Machine {
                 });
     }
 
-    int id() {
+    @Override
+    public int id() {
         return id;
     }
 
@@ -66,29 +82,55 @@ final class Machine {
         return directory.resolve("weir.properties");
     }
 
-    Path dataDir() {
+    @Override
+    public Path dataDir() {
         return directory.resolve("data");
     }
 
-    Path metadataDir() {
-        return dataDir().resolve("metadata");
+    @Override
+    public Disk disk() {
+        awaitStopped();
+        return new RealDisk();
+    }
+
+    @Override
+    public boolean hasMetadataFiles() {
+        return true;
+    }
+
+    @Override
+    public void deleteMetadata() {
+        FileTrees.delete(metadataDir());
+    }
+
+    @Override
+    public void wipe() {
+        FileTrees.delete(dataDir());
     }
 
     String address() {
         return settings.get("listen.address");
     }
 
-    boolean isRunning() {
+    @Override
+    public boolean isRunning() {
         return run != null && !run.isStopping.get();
     }
 
-    boolean isReady() {
+    @Override
+    public boolean isReady() {
         return isRunning() && run.isReady;
+    }
+
+    @Override
+    public boolean reports(TimelineRelation mismatch) {
+        return MISMATCH_MESSAGES.getOrDefault(mismatch, List.of()).stream()
+                .anyMatch(this::hasReported);
     }
 
     /// Returns whether a text is part of a current problem of the node, or of the reason why it has
     /// exited.
-    boolean reports(String text) {
+    private boolean hasReported(String text) {
         if (!isRunning()) {
             return run != null && run.exitReason.contains(text);
         }
@@ -144,6 +186,11 @@ final class Machine {
             awaitStopped();
             FileTrees.copy(dataDir(), target);
         }
+    }
+
+    @Override
+    public String toString() {
+        return String.valueOf(directory.getFileName());
     }
 
     private static BootId newBootId() {

@@ -12,6 +12,7 @@ import dev.weir.api.v1.TopicImage;
 import dev.weir.broker.TestNodeSettings;
 import dev.weir.broker.foundation.net.TopicRefs;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.mistakes.model.MistakePlan;
 
 import io.grpc.CallOptions;
 import io.grpc.Channel;

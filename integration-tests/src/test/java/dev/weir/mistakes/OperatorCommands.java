@@ -8,7 +8,6 @@ import dev.weir.api.v1.ExplainServiceGrpc;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.cli.CliRunResult;
 
-import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -37,17 +36,15 @@ final class OperatorCommands {
     }
 
     /// Returns whether the stopped node is now the only voter.
-    boolean recoverQuorum(Machine survivor) {
-        return run("recover-quorum --execute --config " + survivor.configFile());
+    ///
+    /// @param isAfterRollback also recovers a node that is the only voter already
+    boolean recoverQuorum(Machine survivor, boolean isAfterRollback) {
+        var option = isAfterRollback ? " --after-rollback" : "";
+        return run("recover-quorum" + option + " --execute --config " + survivor.configFile());
     }
 
-    /// Like [#recoverQuorum], also for a node that is the only voter already.
-    boolean recoverAfterRollback(Machine survivor) {
-        return run("recover-quorum --after-rollback --execute --config " + survivor.configFile());
-    }
-
-    /// Returns the ids of the records that `weir quarantine` lists and exports for a node. An entry
-    /// may lack the marker of a committed transaction, so uncommitted records are included.
+    /// Returns the values of the records that `weir quarantine` lists and exports for a node. An
+    /// entry may lack the marker of a committed transaction, so uncommitted records are included.
     Set<String> exportQuarantine(Machine machine) {
         var ids = new HashSet<String>();
         var listing = query(machine, "quarantine list --all --output json --node " + machine.id());
@@ -63,8 +60,7 @@ final class OperatorCommands {
                     .lines()
                     .map(line -> JsonParser.parseString(line).getAsJsonObject().get("value"))
                     .filter(value -> value != null && !value.isJsonNull())
-                    .map(value -> value.getAsString().getBytes(StandardCharsets.UTF_8))
-                    .map(Workload::idOf)
+                    .map(value -> value.getAsString().stripTrailing())
                     .forEach(ids::add);
         }
         events.accept(

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.mistakes;
 
+import static dev.weir.mistakes.model.MistakeTopics.COMPACTED;
+import static dev.weir.mistakes.model.MistakeTopics.FAST_COMPACTION;
+import static dev.weir.mistakes.model.MistakeTopics.PLAIN;
+import static dev.weir.mistakes.model.MistakeTopics.TRANSACTIONAL;
+
 import com.google.protobuf.ByteString;
 
 import dev.weir.api.v1.Acks;
@@ -21,63 +26,45 @@ import dev.weir.api.v1.TransactionCommit;
 import dev.weir.api.v1.TransactionServiceGrpc;
 import dev.weir.api.v1.TransactionStart;
 import dev.weir.it.tiered.TieredCluster;
+import dev.weir.mistakes.model.ExpectedRecords;
+import dev.weir.mistakes.model.MistakePlan;
 
 import io.grpc.Channel;
 import io.grpc.stub.StreamObserver;
 
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /// The producer workload of the tests of operator mistakes. It writes records with unique values,
-/// and remembers the acknowledged ones so that a test can detect data loss. It skips partitions
-/// that cannot accept writes. Not thread-safe.
+/// and reports them to [ExpectedRecords]. It skips partitions that cannot accept writes. Not
+/// thread-safe.
 final class Workload {
-    static final String PLAIN = "plain";
-    static final String COMPACTED = "compacted";
-    static final String TRANSACTIONAL = "transactional";
-
-    private static final Map<String, String> FAST_COMPACTION =
-            Map.of(
-                    "cleanup.policy", "compact",
-                    "segment.ms", "100",
-                    "max.compaction.lag.ms", "100",
-                    "delete.retention.ms", "100");
-
     private final MistakeCluster cluster;
     private final MistakePlan plan;
-    private final Map<String, String> expected = new LinkedHashMap<>();
-
-    /// The id of the last value that was sent for each key of the compacted topic.
-    private final Map<String, String> latestByKey = new LinkedHashMap<>();
-
+    private final MistakeScenario scenario;
+    private final ExpectedRecords expected;
     private final List<String> keysToDelete = new ArrayList<>();
     private int nextNumber;
     private String updatedKey = "updated";
 
-    Workload(MistakeCluster cluster, MistakePlan plan) {
+    Workload(MistakeCluster cluster, MistakeScenario scenario, ExpectedRecords expected) {
         this.cluster = cluster;
-        this.plan = plan;
+        this.plan = scenario.plan();
+        this.scenario = scenario;
+        this.expected = expected;
     }
 
-    /// Returns the id of a record, which is its value without the padding.
-    static String idOf(byte[] value) {
-        return new String(value, StandardCharsets.ISO_8859_1).stripTrailing();
+    /// Returns the name that a partition has in [ExpectedRecords].
+    static String nameOf(String topic, PartitionDescription partition) {
+        return topic + "-" + partition.getPartition();
     }
 
     List<String> topics() {
-        return plan.hasTransactions()
+        return scenario.hasTransactions()
                 ? List.of(PLAIN, COMPACTED, TRANSACTIONAL)
                 : List.of(PLAIN, COMPACTED);
-    }
-
-    /// Returns the partition, as `topic-N`, of each acknowledged record by its id. It omits records
-    /// that a later write of their key may have replaced.
-    Map<String, String> expected() {
-        return expected;
     }
 
     /// Creates the topics that do not exist, as an application does when it finds them missing.
@@ -95,7 +82,7 @@ final class Workload {
         // A reassignment rightly deletes a replica that a step may just have counted as a copy.
         var settings =
                 AlterConfigsRequest.newBuilder().putSet("replica.balance.on.join.enable", "false");
-        if (plan.isTiered()) {
+        if (scenario.isTiered()) {
             settings.putSet("remote.storage.url", "file://" + cluster.bucketDir());
             settings.putSet("remote.log.upload.interval.ms", "100");
         }
@@ -125,7 +112,7 @@ final class Workload {
         if (topic.equals(COMPACTED)) {
             return FAST_COMPACTION;
         }
-        return plan.isTiered() ? TieredCluster.TIERED : Map.of();
+        return scenario.isTiered() ? TieredCluster.TIERED : Map.of();
     }
 
     /// Writes to every partition.
@@ -153,7 +140,7 @@ final class Workload {
         for (var partition : view.partitions(PLAIN)) {
             var id = nextId();
             if (append(PLAIN, partition, record(id + " ".repeat(paddingBytes)))) {
-                expected.put(id, PLAIN + "-" + partition.getPartition());
+                expected.onAcknowledged(id, nameOf(PLAIN, partition));
             }
         }
     }
@@ -164,7 +151,7 @@ final class Workload {
     List<String> deleteKeys(PartitionDescription partition) {
         var deleted = new ArrayList<String>();
         for (var key : keysToDelete) {
-            expected.remove(latestByKey.remove(key));
+            expected.onKeySent(key, null);
             if (!append(
                     COMPACTED,
                     partition,
@@ -189,11 +176,11 @@ final class Workload {
 
     private boolean put(PartitionDescription partition, String key) {
         var id = nextId();
-        expected.remove(latestByKey.put(key, id));
+        expected.onKeySent(key, id);
         boolean isAcknowledged =
                 append(COMPACTED, partition, record(id).setKey(ByteString.copyFromUtf8(key)));
         if (isAcknowledged) {
-            expected.put(id, COMPACTED + "-" + partition.getPartition());
+            expected.onKeyAcknowledged(key, id, nameOf(COMPACTED, partition));
         }
         return isAcknowledged;
     }
@@ -226,6 +213,9 @@ final class Workload {
             return;
         }
         var id = nextId();
+        var abortedId = nextId();
+        expected.onTransactionalSent(id);
+        expected.onAborted(abortedId);
         var requests =
                 List.of(
                         TransactRequest.newBuilder()
@@ -233,7 +223,7 @@ final class Workload {
                                         TransactionStart.newBuilder()
                                                 .setTransactionalId("writer")
                                                 .setTimeoutMs(5_000)),
-                        write(partition, nextId()),
+                        write(partition, abortedId),
                         TransactRequest.newBuilder()
                                 .setAbort(TransactionAbort.getDefaultInstance()),
                         write(partition, id),
@@ -243,7 +233,7 @@ final class Workload {
                         cluster.machine(partition.getLeader()),
                         channel -> commits(channel, requests))
                 .orElse(false)) {
-            expected.put(id, TRANSACTIONAL + "-" + partition.getPartition());
+            expected.onAcknowledged(id, nameOf(TRANSACTIONAL, partition));
         }
     }
 

@@ -8,7 +8,7 @@ import dev.weir.api.v1.PartitionDescription;
 import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.Subscribe;
 import dev.weir.api.v1.TopicRef;
-import dev.weir.record.Record;
+import dev.weir.mistakes.model.ReplicaContent;
 import dev.weir.record.RecordBatches;
 
 import io.grpc.Channel;
@@ -17,20 +17,16 @@ import io.grpc.stub.StreamObserver;
 
 import java.nio.ByteBuffer;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/// The committed records that one replica serves to a consumer.
-///
-/// @param records maps each record's key, or its offset if records have no keys, to the id that the
-///   test gave the record. A tombstone maps to the empty string.
-/// @param endOffset the last stable offset at the time of the read
-/// @param hasCorruption whether the reader had to skip a corrupt batch
-record ReplicaContent(SortedMap<String, String> records, long endOffset, boolean hasCorruption) {
+/// Reads the committed records that one replica of a real node serves to a consumer.
+final class ReplicaReader {
     private static final long CREDIT_BYTES = 16 << 20;
 
-    /// Reads a replica from offset 0. Returns empty if it does not serve all its records now.
+    private ReplicaReader() {}
+
+    /// Reads a replica from offset 0, and skips corrupt batches. Returns empty if it does not serve
+    /// its other records now.
     static Optional<ReplicaContent> read(
             Machine machine, String topic, PartitionDescription partition) {
         return read(machine, topic, partition, 0);
@@ -66,21 +62,13 @@ record ReplicaContent(SortedMap<String, String> records, long endOffset, boolean
                 .flatMap(content -> content);
     }
 
-    /// Returns the records without tombstones, which each replica removes at its own time.
-    SortedMap<String, String> values() {
-        var values = new TreeMap<>(records);
-        values.values().removeIf(String::isEmpty);
-        return values;
-    }
-
     private static final class Fetch implements StreamObserver<FetchResponse> {
         final CompletableFuture<Optional<ReplicaContent>> result = new CompletableFuture<>();
-        private final SortedMap<String, String> records = new TreeMap<>();
+        private final ReplicaContent.Builder records = new ReplicaContent.Builder();
         private final Subscribe.Builder subscribe;
         private final StreamObserver<FetchRequest> requests;
         private long nextOffset;
         private long endOffset = Long.MAX_VALUE;
-        private boolean hasCorruption;
 
         Fetch(Channel channel, Subscribe.Builder subscribe, long startOffset) {
             nextOffset = startOffset;
@@ -104,14 +92,13 @@ record ReplicaContent(SortedMap<String, String> records, long endOffset, boolean
             }
             if (!response.hasError()) {
                 endOffset = response.getLastStableOffset();
-                for (var batch :
-                        RecordBatches.in(
-                                ByteBuffer.wrap(response.getRecordBatches().toByteArray()))) {
-                    StoredRecords.forEachRecord(batch, this::add);
+                var batches = ByteBuffer.wrap(response.getRecordBatches().toByteArray());
+                records.add(batches.duplicate());
+                for (var batch : RecordBatches.in(batches)) {
                     nextOffset = batch.nextOffset();
                 }
             } else if (response.getError().getCode() == Status.Code.DATA_LOSS.value()) {
-                hasCorruption = true;
+                records.markIncomplete();
                 if (++nextOffset < endOffset) {
                     subscribe();
                 }
@@ -120,16 +107,8 @@ record ReplicaContent(SortedMap<String, String> records, long endOffset, boolean
                 return;
             }
             if (nextOffset >= endOffset) {
-                finish(Optional.of(new ReplicaContent(records, endOffset, hasCorruption)));
+                finish(Optional.of(records.build(endOffset)));
             }
-        }
-
-        private void add(Record record) {
-            records.put(
-                    record.key() == null
-                            ? "offset " + record.offset()
-                            : Workload.idOf(record.keyBytes()),
-                    record.value() == null ? "" : Workload.idOf(record.valueBytes()));
         }
 
         private void finish(Optional<ReplicaContent> content) {
