@@ -89,8 +89,6 @@ check_limit() {
 default_heap() {
     share_mib=$(($2 / 8 < max_default_heap_mib ? $2 / 8 : max_default_heap_mib))
     heap=$((share_mib > $1 ? share_mib : $1))m
-    # The minimum was the default of earlier versions. A node assumes it for the nodes whose heaps it does not know.
-    jvm="$jvm -Dweir.assumed.heap.permille=$(($1 * 1000 / ${heap%m}))"
 }
 
 # Sets machine_mib to the machine's memory, or to 0 if it is unknown.

@@ -44,7 +44,7 @@ function NodeConfigs({ nodeId, values }) {
   const { data, error, atMs } = useCall("MetadataService/DescribeNodeConfigs", { nodeId }, POLL_INTERVAL_MS);
   if (isDenied(error)) return html`<${DeniedPage} title=${`Node ${nodeId}`} error=${error}/>`;
   const unknown = html`<section class="panel"><p class="note" data-status="unknown">
-    The configuration is unknown: node ${nodeId} did not respond, or runs an older version.
+    The configuration is unknown: node ${nodeId} did not respond.
   </p></section>`;
   return html`
     <div class="page-header"><div><h1>Node ${nodeId}</h1><p>The configuration that this node runs with</p></div></div>

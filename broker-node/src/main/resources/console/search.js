@@ -181,8 +181,6 @@ export class RecordSearch {
         },
         signal,
       );
-      // Behind a load balancer, the call may reach an older node, which ignores the filter and the bounds.
-      if (!response.filterCounts) throw new Error("the node's version does not support this search; upgrade it");
     } catch (error) {
       if (!signal.aborted) cursor.error = error;
       return;

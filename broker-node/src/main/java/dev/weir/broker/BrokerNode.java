@@ -87,8 +87,9 @@ public final class BrokerNode implements AutoCloseable {
         this.node = node;
         node.shutdown().add(Component.METERS, node.metrics()::close);
         node.monitorCertificates();
+        var network = NetworkPhase.start(node);
         storage = StoragePhase.start(node, opener);
-        metadata = MetadataPhase.start(node, storage);
+        metadata = MetadataPhase.start(node, network, storage);
         var replication = ReplicationPhase.start(node, storage, metadata);
         services = ServicePhase.start(node, storage, metadata, replication, authorizer);
         replication.watchPeers(node, metadata.source());

@@ -9,6 +9,7 @@ import dev.weir.broker.foundation.security.authn.AuthenticationService;
 import dev.weir.broker.grpc.GrpcServer;
 import dev.weir.broker.node.NodeContext;
 import dev.weir.broker.node.ShutdownSequence.Component;
+import dev.weir.broker.node.baseline.PeerLevelProbe;
 import dev.weir.broker.node.listeners.EmbeddedConsole;
 import dev.weir.broker.node.listeners.NodeListeners;
 import dev.weir.broker.node.quorum.NodeMetadataAccess;
@@ -126,6 +127,7 @@ record ListenerPhase(GrpcServer server) {
                                                                 last,
                                                                 metadata.source().image(),
                                                                 System.nanoTime())));
-        return identity.bindService();
+        return ServerInterceptors.intercept(
+                identity, PeerLevelProbe.responder(metadata.source()::image));
     }
 }

@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
 
 import java.util.concurrent.TimeUnit;
 
-/// The startup phase that starts the event loops, and joins the metadata quorum as a voter or an
-/// observer. It does not wait for the metadata to be current.
+/// The startup phase that joins the metadata quorum as a voter or an observer. It does not wait for
+/// the metadata to be current.
 ///
 /// @param origins the check that compares the data directories with the cluster's metadata
 record MetadataPhase(
@@ -37,15 +37,10 @@ record MetadataPhase(
 
     private static final Logger LOG = LoggerFactory.getLogger(MetadataPhase.class);
 
-    static MetadataPhase start(NodeContext node, StoragePhase storage) {
+    static MetadataPhase start(NodeContext node, NetworkPhase network, StoragePhase storage) {
         var data = storage.data();
-        var loops = EventLoops.start(node.config().eventLoopThreads());
-        node.shutdown().add(Component.EVENT_LOOPS, loops::close);
-        var tls = node.tls();
-        var peers =
-                tls == null
-                        ? PeerSecurity.plaintext()
-                        : PeerSecurity.of(node.config(), tls, node.metrics(), node.audit());
+        var loops = network.loops();
+        var peers = network.peerSecurity();
         var origins = new DirectoryOriginCheck(data.origins());
         var metadata = startMetadata(node, origins, loops, peers);
         metadata.setSpaceReclaimer(data::freeSpace);

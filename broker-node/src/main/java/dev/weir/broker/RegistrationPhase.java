@@ -8,16 +8,14 @@ import dev.weir.broker.foundation.config.BrokerConfigKey;
 import dev.weir.broker.foundation.limits.memory.TopicMemory;
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.metadata.ReplicaAssignmentApplier;
-import dev.weir.broker.foundation.metadata.ReplicaLimitReporter;
 import dev.weir.broker.foundation.metadata.TopicDefaultsReporter;
-import dev.weir.broker.memory.MemoryLimits;
 import dev.weir.broker.node.ComponentConfigs;
 import dev.weir.broker.node.NodeContext;
 import dev.weir.broker.node.ShutdownSequence.Component;
+import dev.weir.broker.node.baseline.BaselineCheck;
 import dev.weir.broker.node.replicas.FileRetentionCheck;
 import dev.weir.broker.node.replicas.ReplicaMetadataPublisher;
 import dev.weir.broker.service.admin.retention.RetentionWarningMonitor;
-import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.storage.DataDirectories;
 
@@ -68,6 +66,7 @@ record RegistrationPhase(BrokerLifecycleManager lifecycle) {
                                 offset -> {
                                     metadata.access().onRegistered();
                                     data.onRegistered(offset);
+                                    BaselineCheck.markPassed(config.dataDir());
                                     feed.start(
                                             offset,
                                             metadata.origins(),
@@ -95,28 +94,14 @@ record RegistrationPhase(BrokerLifecycleManager lifecycle) {
                         node.config().initialVoterIds(),
                         node.config().dynamicDefaults());
         node.shutdown().add(Component.CONFIG_REPORTER, reporter::close);
-        var limitReporter = replicaLimitReporter(node, source, data);
         return image -> {
             int replicas = data.partitions().all().size();
             node.budgets()
                     .onReplicaCount()
                     .accept(TopicMemory.chargedReplicas(replicas, image.topics().partitionCount()));
-            limitReporter.onImage(image);
             retention.onImage(image);
             reporter.onImage(image);
         };
-    }
-
-    private static ReplicaLimitReporter replicaLimitReporter(
-            NodeContext node, MetadataSource source, DataDirectories data) {
-        var report =
-                new ControllerCommand.ReportReplicaLimit(
-                        node.config().nodeId(),
-                        data.startupState().incarnation(),
-                        MemoryLimits.of(node.config()).maxReplicas());
-        var reporter = new ReplicaLimitReporter(source.gateway(), report);
-        node.shutdown().add(Component.LIMIT_REPORTER, reporter::close);
-        return reporter;
     }
 
     private static ReplicaAssignmentApplier replicaAssigner(

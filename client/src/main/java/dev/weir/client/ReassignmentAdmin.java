@@ -77,7 +77,7 @@ public interface ReassignmentAdmin {
     ///
     /// @param validateOnly whether to return the plan without starting it
     /// @param shrinkInternalTopics whether the internal topics lose a replica if no remaining node
-    ///   can take it. Needs feature level 7.
+    ///   can take it
     DecommissionNodeResponse decommission(
             int nodeId, boolean validateOnly, boolean shrinkInternalTopics);
 

@@ -8,8 +8,6 @@ import dev.weir.api.v1.DecodedRecord;
 import dev.weir.api.v1.StoredRecord;
 import dev.weir.record.Record;
 
-import io.grpc.Status;
-
 import org.jspecify.annotations.Nullable;
 
 import java.nio.ByteBuffer;
@@ -40,36 +38,29 @@ public final class SchemaRecordDecoder {
     private final WeirClient client;
     private final boolean hasKeys;
     private final boolean hasValues;
-    private final boolean isForFilter;
     private final @Nullable String groupTopic;
 
     private SchemaRecordDecoder(
-            WeirClient client,
-            boolean hasKeys,
-            boolean hasValues,
-            boolean isForFilter,
-            @Nullable String groupTopic) {
+            WeirClient client, boolean hasKeys, boolean hasValues, @Nullable String groupTopic) {
         this.client = client;
         this.hasKeys = hasKeys;
         this.hasValues = hasValues;
-        this.isForFilter = isForFilter;
         this.groupTopic = groupTopic;
     }
 
     /// Returns a decoder for keys and values, with the schemas that the client's user may see.
     public static SchemaRecordDecoder of(WeirClient client) {
-        return new SchemaRecordDecoder(client, true, true, false, null);
+        return new SchemaRecordDecoder(client, true, true, null);
     }
 
-    /// Returns a decoder for a client that evaluates a record filter itself. If the node is too old
-    /// to decode, its own filters see the raw bytes, and so the results are empty.
+    /// Returns a decoder for a client that evaluates a record filter itself.
     ///
     /// @param hasKeys whether the filter reads keys
     /// @param hasValues whether the filter reads values
     /// @param groupTopic the records' topic if the filter belongs to a group, and otherwise null
     public static SchemaRecordDecoder forFilter(
             WeirClient client, boolean hasKeys, boolean hasValues, @Nullable String groupTopic) {
-        return new SchemaRecordDecoder(client, hasKeys, hasValues, true, groupTopic);
+        return new SchemaRecordDecoder(client, hasKeys, hasValues, groupTopic);
     }
 
     /// Returns whether a record may name a schema, so that decoding it takes a request.
@@ -98,24 +89,13 @@ public final class SchemaRecordDecoder {
                     throw new NoSuchElementException();
                 }
                 if (!response.hasNext() && mayHaveSchema(records.get(index))) {
-                    response = send(request(records.subList(index, records.size()))).iterator();
+                    var request = request(records.subList(index, records.size()));
+                    response = client.schemas().decode(request).getRecordsList().iterator();
                 }
                 index++;
                 return response.hasNext() ? response.next() : DecodedRecord.getDefaultInstance();
             }
         };
-    }
-
-    private List<DecodedRecord> send(DecodeRequest request) {
-        try {
-            return client.schemas().decode(request).getRecordsList();
-        } catch (ClientException.Rejected e) {
-            if (isForFilter && e.code() == Status.Code.UNIMPLEMENTED) {
-                return Collections.nCopies(
-                        request.getRecordsCount(), DecodedRecord.getDefaultInstance());
-            }
-            throw e;
-        }
     }
 
     /// Returns a request for the first records.

@@ -82,6 +82,7 @@ final class FakeFetchService extends FetchServiceGrpc.FetchServiceImplBase {
                 ListOffsetsResponse.newBuilder()
                         .setOffset(request.getPosition().getEarliest() ? 0 : end)
                         .setHighWatermark(end)
+                        .setLastStableOffset(end)
                         .build());
         observer.onCompleted();
     }
@@ -161,7 +162,11 @@ final class FakeFetchService extends FetchServiceGrpc.FetchServiceImplBase {
             }
             subscriptions.put(subscribe.getSubscriptionId(), subscribe);
             nextOffsets.put(subscribe.getSubscriptionId(), offset);
-            pushes.onNext(response.setStartOffset(offset).setHighWatermark(end).build());
+            pushes.onNext(
+                    response.setStartOffset(offset)
+                            .setHighWatermark(end)
+                            .setLastStableOffset(end)
+                            .build());
         }
 
         synchronized void push() {
@@ -196,6 +201,7 @@ final class FakeFetchService extends FetchServiceGrpc.FetchServiceImplBase {
                             FetchResponse.newBuilder()
                                     .setSubscriptionId(entry.getKey())
                                     .setHighWatermark(partition.endOffset())
+                                    .setLastStableOffset(partition.endOffset())
                                     .setLeaderEpoch(leaderEpoch)
                                     .setRecordBatches(
                                             ByteString.copyFrom(

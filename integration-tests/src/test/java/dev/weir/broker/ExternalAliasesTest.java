@@ -71,7 +71,7 @@ class ExternalAliasesTest {
 
     private static String decodeForGroupFilter(TestNode node, String topic, byte[] value) {
         var decoder =
-                new SchemaDecoders(node.node().schemas().resolver(), () -> 0)
+                new SchemaDecoders(node.node().schemas().resolver())
                         .open(TestSchemaCaller.of(node.node(), "alice").context());
         var record = new Record(0, 0, null, ByteBuffer.wrap(value), List.of());
         var scope = new DecodeScope(false, true, topic);

@@ -59,7 +59,7 @@ class DataDirectoryIT {
 
     private static final Path ARCHIVES = Path.of("src/test/resources/data-directories");
 
-    /// The first feature level that has a directory.
+    /// The first feature level whose directory [DataDirectoryWriter] has written.
     private static final int FIRST_LEVEL = 5;
 
     @TempDir private Path directory;
@@ -94,6 +94,34 @@ class DataDirectoryIT {
         assertReadable(archive);
     }
 
+    /// Commit e984165e wrote this directory with its command-line tool, because it has neither
+    /// Kafka's protocol, transactions nor users. Its node was restarted once, and then killed.
+    @Test
+    @Tag("long")
+    void readsDirectoryOfFeatureLevel1() throws IOException {
+        try (var node = new SecureNodeProcess(directory, WeirBinary.FILE)) {
+            new DataDirectoryArchive(ARCHIVES, 1).unpack(node.process().dataDir());
+            // That version could not store this value in the metadata.
+            ProcessCluster.append(
+                    node.process().config(), "offsets.retention.ms=" + Long.MAX_VALUE + "\n");
+            node.start();
+
+            try (var client = node.connect();
+                    var consumer = node.kafkaConsumer(Map.of())) {
+                var admin = client.admin();
+                assertThat(admin.describeCluster().getFeatureLevel())
+                        .isEqualTo(FeatureLevels.MIN_WEIR_VERSION_LEVEL);
+                assertThat(read(consumer, "orders"))
+                        .containsExactly("0 a=before", "1 b=before", "2 c=after");
+                assertThat(read(consumer, "payments")).containsExactly("0 key=after");
+                assertThat(read(consumer, "settings"))
+                        .containsExactly("1 b=only", "2 a=latest", "3 c=last");
+                assertThat(AdminResults.offsets(admin.listGroupOffsets("grpc", List.of())))
+                        .containsOnly(entry(new dev.weir.client.TopicPartition("orders", 0), 2L));
+            }
+        }
+    }
+
     /// Keeps the writer working for the next feature level.
     @Test
     @Tag("long")
@@ -105,7 +133,7 @@ class DataDirectoryIT {
         try (var node = new SecureNodeProcess(directory, WeirBinary.FILE)) {
             archive.unpack(node.process().dataDir());
             assertNeedsReplayAndHasSnapshot(node.process().dataDir());
-            boolean isTiered = archive.featureLevel() >= FeatureLevels.TIERED_STORAGE_LEVEL;
+            boolean isTiered = archive.featureLevel() >= 13;
             if (isTiered) {
                 var bucket = DataDirectoryWriter.BUCKET;
                 Files.move(node.process().dataDir().resolve(bucket), directory.resolve(bucket));
@@ -116,28 +144,31 @@ class DataDirectoryIT {
             try (var client = node.connect()) {
                 var admin = client.admin();
                 assertThat(admin.describeCluster().getFeatureLevel())
-                        .isEqualTo(archive.featureLevel());
-                if (archive.featureLevel() >= FeatureLevels.CLIENT_ISOLATION_LEVEL) {
+                        .isEqualTo(
+                                Math.max(
+                                        archive.featureLevel(),
+                                        FeatureLevels.MIN_WEIR_VERSION_LEVEL));
+                if (archive.featureLevel() >= 6) {
                     assertThat(admin.security().listBlockedUsers())
                             .containsExactly("former-alice", "former-bob");
                 }
                 assertTopics(node, admin);
                 assertTransactions(node, admin);
                 assertGroups(admin);
-                if (archive.featureLevel() >= FeatureLevels.KAFKA_COMPATIBILITY_LEVEL) {
+                if (archive.featureLevel() >= 8) {
                     assertOverlappingOffsets(admin);
                 }
-                if (archive.featureLevel() >= FeatureLevels.GROUP_FILTERS_LEVEL) {
+                if (archive.featureLevel() >= 10) {
                     assertThat(
                                     admin.describeConfigs(DataDirectoryWriter.FILTERED_GROUP)
                                             .getConfigsList())
                             .extracting(ConfigEntry::getName, ConfigEntry::getValue)
                             .contains(tuple("filter", DataDirectoryWriter.GROUP_FILTER));
                 }
-                if (archive.featureLevel() >= FeatureLevels.SHARE_GROUPS_LEVEL) {
+                if (archive.featureLevel() >= 11) {
                     assertShareGroup(admin);
                 }
-                if (archive.featureLevel() >= FeatureLevels.SCHEMA_REGISTRY_LEVEL) {
+                if (archive.featureLevel() >= 12) {
                     assertSchemas(client.schemas());
                 }
                 if (isTiered) {

@@ -22,6 +22,7 @@ class MetadataArchitectureTest {
     private static final String CODEC = "dev.weir.metadata.codec";
     private static final String IMAGE = "dev.weir.metadata.image";
     private static final String CONFIG = "dev.weir.metadata.config";
+    private static final String BASELINE = "dev.weir.metadata.baseline";
     private static final String CORE = "dev.weir.metadata.controller.core";
     private static final String TIMING_CORE = "dev.weir.metadata.timing.core";
     private static final String WIRE = "dev.weir.metadata.controller.wire";
@@ -163,10 +164,12 @@ class MetadataArchitectureTest {
     void controllerCoreIsDeterministic() {
         assertDependsOnlyOn(PEER_CORE);
         assertDependsOnlyOn(TIMING_CORE);
-        assertDependsOnlyOn(CORE, RECORDS, CODEC, IMAGE, CONFIG, TIMING_CORE, "org.pcollections");
+        assertDependsOnlyOn(BASELINE, RECORDS, IMAGE, "org.pcollections");
+        assertDependsOnlyOn(
+                CORE, RECORDS, CODEC, IMAGE, CONFIG, BASELINE, TIMING_CORE, "org.pcollections");
         noClasses()
                 .that()
-                .resideInAnyPackage(CORE, TIMING_CORE, PEER_CORE)
+                .resideInAnyPackage(CORE, BASELINE, TIMING_CORE, PEER_CORE)
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("java.util.concurrent..", "java.time..", "java.io..")

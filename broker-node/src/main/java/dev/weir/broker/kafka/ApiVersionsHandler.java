@@ -21,6 +21,9 @@ final class ApiVersionsHandler implements KafkaApiHandler<ApiVersionsRequestData
     private static final int FIRST_VERSION_WITH_SOFTWARE = 3;
     private static final int NO_NODE_ID = -1;
 
+    /// Clients keep the features with the highest epoch that any broker has reported.
+    private static final long FEATURES_EPOCH = 2;
+
     /// The form of a client's software name and version (KIP-511).
     private static final Pattern SOFTWARE =
             Pattern.compile("[a-zA-Z0-9](?:[a-zA-Z0-9.-]*[a-zA-Z0-9])?");
@@ -59,32 +62,18 @@ final class ApiVersionsHandler implements KafkaApiHandler<ApiVersionsRequestData
     /// Builds a response that lists all supported APIs, with the given error code.
     static ApiVersionsResponseData buildResponse(KafkaHandlerRegistry handlers, Errors error) {
         var response = new ApiVersionsResponseData().setErrorCode(error.code());
-        // Read once: clients fail if they see only some of the versions of KIP-890.
-        boolean hasTransactions = handlers.areTransactionsEnabled();
-        boolean hasShareGroups = handlers.areShareGroupsEnabled();
         for (var api : handlers.apis()) {
-            short maxVersion =
-                    hasTransactions ? api.maxVersion() : api.maxVersionWithoutTransactions();
-            if (maxVersion < 0 || (api.requiresShareGroups() && !hasShareGroups)) {
-                continue;
-            }
             response.apiKeys()
                     .add(
                             new ApiVersion()
                                     .setApiKey(api.key())
                                     .setMinVersion(minVersion(api))
-                                    .setMaxVersion(maxVersion));
+                                    .setMaxVersion(api.maxVersion()));
         }
         addFeature(response, "group.version", 1);
-        if (hasTransactions) {
-            addFeature(response, "transaction.version", 2);
-        }
-        if (hasShareGroups) {
-            addFeature(response, "share.version", 2);
-        }
-        // Clients keep the features with the highest epoch that any broker has reported.
-        return response.setFinalizedFeaturesEpoch(
-                (hasTransactions ? 1 : 0) + (hasShareGroups ? 1 : 0));
+        addFeature(response, "transaction.version", 2);
+        addFeature(response, "share.version", 2);
+        return response.setFinalizedFeaturesEpoch(FEATURES_EPOCH);
     }
 
     /// Advertises a feature as supported and finalized; `group.version` 1 enables server-side

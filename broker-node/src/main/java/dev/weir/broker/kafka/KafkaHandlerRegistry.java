@@ -11,7 +11,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
@@ -20,18 +19,6 @@ import java.util.function.UnaryOperator;
 public final class KafkaHandlerRegistry {
 
     private final Map<Short, Registration<?>> byKey = new HashMap<>();
-    private final BooleanSupplier areTransactionsEnabled;
-    private final BooleanSupplier areShareGroupsEnabled;
-
-    /// Creates an empty registry.
-    ///
-    /// @param areTransactionsEnabled whether the cluster's current feature level has transactions
-    /// @param areShareGroupsEnabled whether that feature level has share groups
-    public KafkaHandlerRegistry(
-            BooleanSupplier areTransactionsEnabled, BooleanSupplier areShareGroupsEnabled) {
-        this.areTransactionsEnabled = areTransactionsEnabled;
-        this.areShareGroupsEnabled = areShareGroupsEnabled;
-    }
 
     /// An API and its handler.
     ///
@@ -86,17 +73,6 @@ public final class KafkaHandlerRegistry {
 
     Optional<Registration<?>> find(short key) {
         return Optional.ofNullable(byKey.get(key));
-    }
-
-    /// Returns whether the APIs for transactions are advertised. They are served in either case,
-    /// because a client may have learned of them from a node with newer metadata.
-    boolean areTransactionsEnabled() {
-        return areTransactionsEnabled.getAsBoolean();
-    }
-
-    /// Returns whether the APIs for share groups are advertised.
-    boolean areShareGroupsEnabled() {
-        return areShareGroupsEnabled.getAsBoolean();
     }
 
     /// Returns the registered APIs, ordered by key.

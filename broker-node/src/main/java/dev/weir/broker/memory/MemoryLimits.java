@@ -187,12 +187,8 @@ public record MemoryLimits(long heapBytes, long unitBytes) {
         return Runtime.getRuntime().maxMemory() / SCHEMA_CACHE_DIVISOR;
     }
 
-    /// A node whose heap is unknown may run an earlier version, which has a smaller default heap.
-    /// If this node has the default heap, the launcher passes the ratio of the two.
     private static ShardMemoryLimit shardLimit(int heapDivisor) {
-        long bytes = Runtime.getRuntime().maxMemory() / heapDivisor;
-        int permille = Integer.getInteger("weir.assumed.heap.permille", 1_000);
-        return new ShardMemoryLimit(bytes, bytes * permille / 1_000);
+        return new ShardMemoryLimit(Runtime.getRuntime().maxMemory() / heapDivisor);
     }
 
     /// Returns the number of partition replicas that a node may host.

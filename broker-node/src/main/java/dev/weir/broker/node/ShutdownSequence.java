@@ -16,7 +16,6 @@ public final class ShutdownSequence {
     public enum Component {
         METADATA_PUBLISHER,
         CONFIG_REPORTER,
-        LIMIT_REPORTER,
         LISTENER,
         METRICS_ENDPOINT,
         CONSOLE,

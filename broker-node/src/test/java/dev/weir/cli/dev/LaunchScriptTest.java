@@ -150,15 +150,6 @@ class LaunchScriptTest {
     }
 
     @Test
-    void onlyADefaultHeapIsAssumedToBeSmallerOnOtherNodes() throws Exception {
-        cgroup("0::/", "memory.max", "34359738368");
-        assertThat(launch("server")).noneMatch(option -> option.contains("assumed.heap"));
-
-        environment.put("WEIR_HEAP", "");
-        assertThat(launch("server")).contains("-Xmx4096m", "-Dweir.assumed.heap.permille=500");
-    }
-
-    @Test
     void usesLowestLimitOfCgroupAndItsAncestors() throws Exception {
         environment.put("WEIR_HEAP", "");
         cgroup("0::/pod/node", "pod/node/memory.max", "3221225472");

@@ -146,6 +146,7 @@ class ForwardedFetchTest {
                             .setSubscriptionId(subscribe.getSubscriptionId())
                             .setStartOffset(startOffset)
                             .setHighWatermark(10)
+                            .setLastStableOffset(10)
                             .build());
         }
 
@@ -157,6 +158,7 @@ class ForwardedFetchTest {
                             .setSubscriptionId(subscribe.getSubscriptionId())
                             .setLeaderEpoch(leaderEpoch)
                             .setHighWatermark(10)
+                            .setLastStableOffset(10)
                             .setRecordBatches(ByteString.copyFrom(batch))
                             .build());
         }

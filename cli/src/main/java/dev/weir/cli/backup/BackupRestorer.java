@@ -308,11 +308,7 @@ public final class BackupRestorer implements AutoCloseable {
                                 .formatted(group));
             }
         } catch (ClientException e) {
-            if (group.isEmpty() && e.reason().equals(ErrorReasons.INVALID_REQUEST)) {
-                listener.onWarning(
-                        "the offsets of the empty group id were not restored: they need feature"
-                                + " level 8");
-            } else if (!missing.addIfFull(group, e)) {
+            if (!missing.addIfFull(group, e)) {
                 throw e;
             }
         }

@@ -26,7 +26,7 @@ record BackupSourceCheck(Admin admin, ClusterRetrier retrier, String root) {
 
     private static final long POLL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    /// Returns the cluster's timeline position, or null below feature level 7. Blocks.
+    /// Returns the cluster's timeline position, or null if it has none. Blocks.
     ///
     /// @param earlier the position of the backup; null if it has none
     /// @throws BackupException if the cluster's metadata does not continue that position

@@ -46,7 +46,7 @@ record ClusterBucket(Admin admin, ClusterRetrier retrier) {
                 .filter(each -> !each.url().isEmpty());
     }
 
-    /// Returns the id with which the cluster's keys begin, or empty below feature level 7.
+    /// Returns the id with which the cluster's keys begin, or empty if it has no timeline.
     Optional<UUID> formationId() {
         return formationOf(
                 retrier.call("describe the cluster", () -> admin.describeTimeline(""))

@@ -38,8 +38,6 @@ final class GroupOffsetReader {
     /// The names that belong to a share group in the cluster or in the previous backup.
     private final Set<String> shareGroups = new HashSet<>();
 
-    private final Set<String> listedShareGroups = new HashSet<>();
-
     private @Nullable ClientException failure;
 
     GroupOffsetReader(Admin admin, ClusterRetrier retrier, BackupListener listener) {
@@ -86,8 +84,7 @@ final class GroupOffsetReader {
 
     private void addListed(Set<String> names) {
         admin.listGroups().getGroupsList().stream().map(GroupListing::getGroup).forEach(names::add);
-        new ShareGroupOffsets(admin).list().forEach(each -> listedShareGroups.add(each.getGroup()));
-        shareGroups.addAll(listedShareGroups);
+        new ShareGroupOffsets(admin).list().forEach(each -> shareGroups.add(each.getGroup()));
         names.addAll(shareGroups);
     }
 
@@ -96,9 +93,7 @@ final class GroupOffsetReader {
             try {
                 return new ShareGroupOffsets(admin).committed(group);
             } catch (ClientException.Rejected e) {
-                boolean isDeleted =
-                        ShareGroupOffsets.isUnsupported(e) && !listedShareGroups.contains(group);
-                if (!isDeleted && !e.reason().equals(ErrorReasons.GROUP_TYPE_MISMATCH)) {
+                if (!e.reason().equals(ErrorReasons.GROUP_TYPE_MISMATCH)) {
                     throw e;
                 }
                 // The name may now belong to a consumer group.

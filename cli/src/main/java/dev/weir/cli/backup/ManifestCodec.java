@@ -7,8 +7,6 @@ import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 
 import dev.weir.cli.backup.core.BackupManifest;
-import dev.weir.cli.backup.core.BackupShortfall;
-import dev.weir.cli.backup.core.TopicBackup;
 import dev.weir.common.checksum.ChecksummedFrame;
 import dev.weir.common.checksum.ChecksummedFrame.DecodeResult;
 
@@ -18,34 +16,9 @@ import java.util.Objects;
 final class ManifestCodec {
     private static final String KIND = "BKUP";
 
-    /// The format version of the whole backup, including its segment files.
+    /// The format version of the whole backup, including its segment files. Each version has only
+    /// added optional fields, so one parser reads all of them.
     private static final int VERSION = 8;
-
-    /// The version of a backup without removed records, which older releases would prune, and
-    /// without hidden topics, which they would not report.
-    private static final int VERSION_WITHOUT_REMOVALS = 7;
-
-    /// The version of a backup that has the records of all its topics. Older releases would restore
-    /// the other topics as empty.
-    private static final int VERSION_WITHOUT_TIERED_TOPICS = 6;
-
-    /// The version of a backup without schemas, which older releases would drop.
-    private static final int VERSION_WITHOUT_SCHEMAS = 5;
-
-    /// The version of a backup without share groups, which older releases would restore as consumer
-    /// groups.
-    private static final int VERSION_WITHOUT_SHARE_GROUPS = 4;
-
-    /// The version of a backup that is not incomplete and has no diverged versions. Older releases
-    /// would restore any other backup as complete, or prune records that the cluster has lost.
-    private static final int VERSION_WITHOUT_SHORTFALL = 3;
-
-    /// The version of a backup without blocked users and quotas for IP addresses.
-    private static final int VERSION_WITHOUT_BLOCKS = 2;
-
-    /// The version of a backup without ACLs and quotas. Older releases can read it, and refuse a
-    /// backup whose ACLs they would drop.
-    private static final int VERSION_WITHOUT_SECURITY = 1;
 
     private static final Gson GSON = new GsonBuilder().disableHtmlEscaping().create();
 
@@ -58,34 +31,7 @@ final class ManifestCodec {
                     "the manifest would have %d bytes, and the limit is %d: back up the topics into several directories with --topic"
                             .formatted(json.length, ChecksummedFrame.MAX_PAYLOAD_BYTES));
         }
-        if (manifest.hidden() != null
-                || manifest.topics().stream().anyMatch(TopicBackup::isRemoved)) {
-            return ChecksummedFrame.encode(KIND, VERSION, json);
-        }
-        if (manifest.tieredSource() != null
-                || manifest.topics().stream().anyMatch(TopicBackup::isTiered)) {
-            return ChecksummedFrame.encode(KIND, VERSION_WITHOUT_REMOVALS, json);
-        }
-        if (manifest.schemas() != null) {
-            return ChecksummedFrame.encode(KIND, VERSION_WITHOUT_TIERED_TOPICS, json);
-        }
-        if (manifest.hasShareGroups()) {
-            return ChecksummedFrame.encode(KIND, VERSION_WITHOUT_SCHEMAS, json);
-        }
-        if (BackupShortfall.of(manifest, manifest.topics()).isIncomplete()
-                || manifest.topics().stream().anyMatch(TopicBackup::isDiverged)) {
-            return ChecksummedFrame.encode(KIND, VERSION_WITHOUT_SHARE_GROUPS, json);
-        }
-        var security = manifest.security();
-        if (security == null || security.isEmpty()) {
-            return ChecksummedFrame.encode(KIND, VERSION_WITHOUT_SECURITY, json);
-        }
-        return ChecksummedFrame.encode(
-                KIND,
-                security.hasBlocksOrAddresses()
-                        ? VERSION_WITHOUT_SHORTFALL
-                        : VERSION_WITHOUT_BLOCKS,
-                json);
+        return ChecksummedFrame.encode(KIND, VERSION, json);
     }
 
     /// Decodes the contents of `file`.

@@ -20,7 +20,6 @@ import dev.weir.client.WeirClient;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.GroupConfigKeys;
 import dev.weir.common.config.TieringConfigKeys;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.text.DisplayText;
 
 import org.jspecify.annotations.Nullable;
@@ -139,7 +138,6 @@ final class RestorePlanner {
                                     topics.stream()
                                             .noneMatch(topic -> topic.groups().containsKey(group)));
         }
-        requireSupportedKeys(groupConfigs);
         new RestoreGroupCheck(admin, retrier).requireRestorable(planned);
         RestoreSpaceCheck.requireSpace(
                 planned,
@@ -150,33 +148,6 @@ final class RestorePlanner {
         retention.requireChoice();
         warnAboutRemainingFilters(plan);
         return plan;
-    }
-
-    private void requireSupportedKeys(Map<String, ? extends Map<String, String>> groupConfigs) {
-        if (groupConfigs.isEmpty()) {
-            return;
-        }
-        int level =
-                retrier.call(
-                        "read the feature level", () -> admin.describeCluster().getFeatureLevel());
-        for (var group : groupConfigs.entrySet()) {
-            for (var key : group.getValue().keySet()) {
-                int required = requiredLevel(key);
-                if (level < required) {
-                    var setting = key.equals(GroupConfigKeys.FILTER.name()) ? "a filter" : key;
-                    throw new BackupException(
-                            "group %s has %s, which needs feature level %d, but the cluster is at level %d: upgrade it first; see 'weir cluster upgrade'"
-                                    .formatted(group.getKey(), setting, required, level));
-                }
-            }
-        }
-    }
-
-    private static int requiredLevel(String groupKey) {
-        if (groupKey.equals(GroupConfigKeys.FILTER.name())) {
-            return FeatureLevels.GROUP_FILTERS_LEVEL;
-        }
-        return GroupConfigKeys.requiresShareGroups(groupKey) ? FeatureLevels.SHARE_GROUPS_LEVEL : 0;
     }
 
     /// A restore removes no configuration. A filter that only the target has would make a restored

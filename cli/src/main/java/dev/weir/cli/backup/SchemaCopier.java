@@ -90,9 +90,8 @@ final class SchemaCopier {
         try {
             current = new RegistryExporter(client.schemas()).exportAvailable();
         } catch (ClientException.Rejected e) {
-            if (e.reason().equals(ErrorReasons.UNIMPLEMENTED)
-                    || e.reason().equals(ErrorReasons.UNSUPPORTED)) {
-                // The node is older than the registry, or uses an external one.
+            if (e.reason().equals(ErrorReasons.UNSUPPORTED)) {
+                // The node uses an external registry.
                 return new RegistryExporter.Result(earlier, false);
             }
             throw e;

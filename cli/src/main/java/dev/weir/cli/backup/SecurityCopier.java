@@ -10,7 +10,6 @@ import dev.weir.api.v1.AclResourceType;
 import dev.weir.api.v1.EntityQuotas;
 import dev.weir.api.v1.QuotaAlteration;
 import dev.weir.api.v1.QuotaEntity;
-import dev.weir.api.v1.WhoAmIResponse;
 import dev.weir.cli.backup.core.SecurityBackup;
 import dev.weir.client.Admin;
 import dev.weir.client.ClientException;
@@ -24,7 +23,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.function.Supplier;
 import java.util.stream.Gatherers;
 
 /// Reads a cluster's ACLs and quotas during a backup, and writes them to a cluster during a
@@ -50,25 +48,15 @@ final class SecurityCopier {
         return retrier.call(
                 "read the ACLs and quotas",
                 () ->
-                        unlessOutdated(
-                                        () ->
-                                                new SecurityBackup(
-                                                        admin.listAcls().stream()
-                                                                .map(SecurityCopier::entry)
-                                                                .toList(),
-                                                        admin.listQuotas().stream()
-                                                                .map(SecurityCopier::entry)
-                                                                .toList(),
-                                                        unlessOutdated(admin::listBlockedUsers)
-                                                                .orElse(List.of())))
-                                .orElse(SecurityBackup.EMPTY));
+                        new SecurityBackup(
+                                admin.listAcls().stream().map(SecurityCopier::entry).toList(),
+                                admin.listQuotas().stream().map(SecurityCopier::entry).toList(),
+                                admin.listBlockedUsers()));
     }
 
     /// Returns what ACLs may hide from the caller.
     CallerVisibility visibility() {
-        var caller =
-                retrier.call("identify the user", () -> unlessOutdated(admin::whoAmI))
-                        .orElse(WhoAmIResponse.newBuilder().setSuperUser(true).build());
+        var caller = retrier.call("identify the user", admin::whoAmI);
         var acls =
                 caller.getSuperUser()
                         ? Optional.of(List.<AclBinding>of())
@@ -215,18 +203,6 @@ final class SecurityCopier {
                                                         () -> admin.createAcls(acls))
                                                 .getWarningsList()));
         return List.copyOf(warnings);
-    }
-
-    /// Returns empty for a node of a version without security, whose cluster cannot have ACLs.
-    private static <T> Optional<T> unlessOutdated(Supplier<T> call) {
-        try {
-            return Optional.of(call.get());
-        } catch (ClientException.Rejected e) {
-            if (e.reason().equals(ErrorReasons.UNIMPLEMENTED)) {
-                return Optional.empty();
-            }
-            throw e;
-        }
     }
 
     private static SecurityBackup.AclEntry entry(AclBinding acl) {

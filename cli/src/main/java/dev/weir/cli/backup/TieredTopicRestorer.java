@@ -18,7 +18,6 @@ import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.TieringConfigKeys;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.remote.format.Manifest;
 import dev.weir.remote.format.ManifestTopic;
 import dev.weir.remote.format.PartitionKeys;
@@ -170,13 +169,6 @@ final class TieredTopicRestorer implements AutoCloseable {
     }
 
     private void requireSupport() {
-        int level =
-                retrier.call("read the feature level", admin::describeCluster).getFeatureLevel();
-        if (level < FeatureLevels.TIERED_STORAGE_LEVEL) {
-            throw new BackupException(
-                    "tiered topics need feature level %d, but the cluster is at level %d: upgrade it first; see 'weir cluster upgrade'"
-                            .formatted(FeatureLevels.TIERED_STORAGE_LEVEL, level));
-        }
         if (!Boolean.parseBoolean(
                 options.configs().getOrDefault(TieringConfigKeys.ENABLE.name(), "true"))) {
             throw new BackupException(

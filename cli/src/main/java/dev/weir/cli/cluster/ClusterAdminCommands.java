@@ -41,8 +41,8 @@ final class ClusterAdminCommands {
     @Command(
             name = "add-voter",
             description = {
-                "Adds one voter by its address and directory id. Prefer 'weir cluster voters'; this"
-                        + " command is for clusters below feature level 3. Start the node first,"
+                "Adds one voter by its address and directory id. Prefer 'weir cluster voters'."
+                        + " Start the node first,"
                         + " without cluster.bootstrap and without its own entry in quorum.voters.",
                 "Returns when the voter has caught up and joined the quorum. Its node may still be"
                         + " starting."
@@ -130,8 +130,8 @@ final class ClusterAdminCommands {
     @Command(
             name = "remove-voter",
             description = {
-                "Removes one voter. Prefer 'weir cluster voters'; this command is for clusters"
-                        + " below feature level 3. A running node continues as an observer.",
+                "Removes one voter. Prefer 'weir cluster voters'."
+                        + " A running node continues as an observer.",
                 "The request is rejected if the remaining live voters would not form a majority."
             },
             footer = {

@@ -115,11 +115,6 @@ final class UpgradeCommand extends ClientCommand {
     private void finalizeUpgrade(Admin admin) {
         var status = status(admin);
         int level = status.highestNodeLevel();
-        if (level == 0) {
-            throw new CommandFailedException(
-                    "cannot finalize: the node that responded runs an older version; start every"
-                            + " node with the new version first");
-        }
         if (level > status.featureLevel()) {
             admin.finalizeUpgrade(level, true);
             if (!isJsonOutput()) {
@@ -203,7 +198,7 @@ final class UpgradeCommand extends ClientCommand {
                     node.id(),
                     node.version(),
                     node.commit(),
-                    node.maxLevel() == 0 ? "" : node.minLevel() + " to " + node.maxLevel(),
+                    node.minLevel() + " to " + node.maxLevel(),
                     state(node),
                     outdated.contains(node) ? "needed" : "");
         }
@@ -269,8 +264,8 @@ final class UpgradeCommand extends ClientCommand {
                 .put("id", node.id())
                 .put("version", node.version().isEmpty() ? null : node.version())
                 .put("commit", node.commit().isEmpty() ? null : node.commit())
-                .put("minFeatureLevel", node.minLevel() == 0 ? null : node.minLevel())
-                .put("maxFeatureLevel", node.maxLevel() == 0 ? null : node.maxLevel())
+                .put("minFeatureLevel", node.minLevel())
+                .put("maxFeatureLevel", node.maxLevel())
                 .put("state", state(node))
                 .put("safeToStop", node.isSafeToStop())
                 .put("stopReason", node.stopReason())

@@ -27,7 +27,6 @@ record UpgradeStatus(int featureLevel, List<Node> nodes, Binary binary) {
     /// A registered node.
     ///
     /// @param version empty if the node did not respond, like `commit`
-    /// @param minLevel 0 if the node that was asked is too old to report it, like `maxLevel`
     /// @param stopReason why the node cannot be stopped, or a caveat if it can; may be empty
     /// @param stopRisk what one more failure would stop meanwhile; empty if it is not reported
     record Node(
@@ -104,7 +103,7 @@ record UpgradeStatus(int featureLevel, List<Node> nodes, Binary binary) {
         return Math.max(binary.maxLevel, highestNodeLevel());
     }
 
-    /// Returns the highest level that any node supports, or 0 if the levels are not reported.
+    /// Returns the highest level that any node supports.
     int highestNodeLevel() {
         return nodes.stream().mapToInt(Node::maxLevel).max().orElse(0);
     }
@@ -115,9 +114,6 @@ record UpgradeStatus(int featureLevel, List<Node> nodes, Binary binary) {
     }
 
     private boolean isOutdated(Node node) {
-        if (node.maxLevel == 0) {
-            return !runsBinary(node);
-        }
         // Most versions do not add a level. Their upgrade shows once the first node runs them.
         return node.maxLevel < targetLevel()
                 || (node.maxLevel == binary.maxLevel
@@ -163,24 +159,6 @@ record UpgradeStatus(int featureLevel, List<Node> nodes, Binary binary) {
 
     private static String features(int level) {
         return switch (level) {
-            case FeatureLevels.GROUP_CONFIGS_LEVEL -> "group configurations";
-            case FeatureLevels.REASSIGNMENT_LEVEL ->
-                    "partition reassignment, balancing and decommissioning";
-            case FeatureLevels.SECURITY_LEVEL -> "users, ACLs and quotas";
-            case FeatureLevels.TRANSACTIONS_LEVEL -> "transactions";
-            case FeatureLevels.CLIENT_ISOLATION_LEVEL ->
-                    "topic owners, blocking users, request quotas and narrower permissions";
-            case FeatureLevels.RECOVERY_LEVEL ->
-                    "detecting restored metadata and torn logs, and acknowledging losses";
-            case FeatureLevels.KAFKA_COMPATIBILITY_LEVEL ->
-                    "overlapping transactions, mixed groups, the empty group id, and wider"
-                            + " configuration ranges";
-            case FeatureLevels.GROWTH_LEVEL ->
-                    "topics that are created with more than 5,000 partitions";
-            case FeatureLevels.GROUP_FILTERS_LEVEL -> "filters of consumer groups";
-            case FeatureLevels.SHARE_GROUPS_LEVEL -> "share groups";
-            case FeatureLevels.SCHEMA_REGISTRY_LEVEL -> "the schema registry and schema validation";
-            case FeatureLevels.TIERED_STORAGE_LEVEL -> "tiered storage";
             case FeatureLevels.LEVEL_14 ->
                     "acknowledging missed records, keeping replicas that were placed by hand, the"
                         + " bucket's addressing style and encryption, and inferring the draft of"

@@ -88,8 +88,8 @@ public final class BrokerCommand extends Subcommand.Group {
                 throw new CommandFailedException(
                         "node "
                                 + nodeId
-                                + " did not report its configuration, because it is unreachable or"
-                                + " runs an older version; omit --all to see its dynamic"
+                                + " did not report its configuration, because it is unreachable;"
+                                + " omit --all to see its dynamic"
                                 + " configuration");
             }
             var configs =

@@ -22,25 +22,9 @@ public final class ShareGroupOffsets {
         this.admin = admin;
     }
 
-    /// Returns whether a call failed because the cluster's version or feature level has no share
-    /// groups.
-    public static boolean isUnsupported(ClientException failure) {
-        return switch (failure.reason()) {
-            case ErrorReasons.UNIMPLEMENTED, ErrorReasons.FEATURE_LEVEL_TOO_LOW -> true;
-            default -> false;
-        };
-    }
-
-    /// Lists the share groups. A cluster that does not support them has none.
+    /// Lists the share groups.
     public List<ShareGroupListing> list() {
-        try {
-            return admin.shareGroups().list().getGroupsList();
-        } catch (ClientException.Rejected e) {
-            if (isUnsupported(e)) {
-                return List.of();
-            }
-            throw e;
-        }
+        return admin.shareGroups().list().getGroupsList();
     }
 
     /// Returns the start offsets of the partitions that have one; none if the group does not exist.

@@ -13,7 +13,6 @@ import dev.weir.cli.backup.core.PartitionBackup;
 import dev.weir.cli.backup.core.TopicBackup;
 import dev.weir.cli.copy.CommittedOffset;
 import dev.weir.common.checksum.ChecksummedFrame;
-import dev.weir.common.checksum.ChecksummedFrame.DecodeResult;
 import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
 import dev.weir.record.Compression;
@@ -132,7 +131,7 @@ class BackupDirectoryTest {
                                 new BatchFingerprint(0, 2, 3, 2, 4),
                                 5,
                                 0));
-        var bytes = ChecksummedFrame.encode("BKUP", 1, json.getBytes(UTF_8));
+        var bytes = ChecksummedFrame.encode("BKUP", 8, json.getBytes(UTF_8));
 
         assertThat(ManifestCodec.encode(manifest)).isEqualTo(bytes);
         assertThat(ManifestCodec.decode("manifest", bytes)).isEqualTo(manifest);
@@ -148,7 +147,7 @@ class BackupDirectoryTest {
     }
 
     @Test
-    void shareGroupNeedsFormatThatOlderReleasesRefuse() {
+    void marksTheOffsetsOfShareGroups() {
         var plain = manifest(1, PartitionBackup.empty(0));
         var groups = Map.of("shipping", Map.of(0, CommittedOffset.ofShareGroup(0)));
         var manifest = plain.withTopics(List.of(plain.topics().getFirst().withGroups(groups)));
@@ -157,8 +156,6 @@ class BackupDirectoryTest {
 
         assertThat(new String(bytes, UTF_8)).contains("\"metadata\":\"\",\"share\":true}");
         assertThat(ManifestCodec.decode("manifest", bytes)).isEqualTo(manifest);
-        assertThat(ChecksummedFrame.decode("BKUP", 4, bytes))
-                .isEqualTo(new DecodeResult.UnsupportedVersion(5));
     }
 
     @Test

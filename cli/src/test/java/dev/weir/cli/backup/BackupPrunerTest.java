@@ -11,7 +11,6 @@ import dev.weir.cli.backup.core.BatchFingerprint;
 import dev.weir.cli.backup.core.PartitionBackup;
 import dev.weir.cli.backup.core.SecurityBackup;
 import dev.weir.cli.backup.core.TopicBackup;
-import dev.weir.common.checksum.ChecksummedFrame;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchBuilder;
@@ -301,16 +300,6 @@ class BackupPrunerTest {
 
         assertThat(run(topic("t", "compact,delete", salvaged.startingAt(2))))
                 .containsExactly("t@1", "t");
-    }
-
-    @Test
-    void removedRecordsNeedAFormatThatOlderReleasesRefuse() {
-        var log = copy("0a");
-        run(retaining("-1", log));
-        run(retaining("-1", log.startingAt(1)));
-
-        assertThat(ChecksummedFrame.decode("BKUP", 7, ManifestCodec.encode(manifest)))
-                .isEqualTo(new ChecksummedFrame.DecodeResult.UnsupportedVersion(8));
     }
 
     @Test

@@ -69,12 +69,6 @@ class UpgradeStatusTest {
     }
 
     @Test
-    void comparesVersionsIfAnOldNodeReportsNoLevels() {
-        assertThat(next(1, serving(1, "bbb", 0, true, ""), serving(2, "aaa", 0, true, "")))
-                .startsWith("restart node 2");
-    }
-
-    @Test
     void followsAnUpgradeThatAddsNoLevel() {
         assertThat(next(3, upgraded(1), serving(2, "aaa", 3, true, "")))
                 .startsWith("restart node 2");
@@ -92,7 +86,7 @@ class UpgradeStatusTest {
     @Test
     void everySupportedLevelHasADescription() {
         assertThat(
-                        new UpgradeStatus(1, List.of(), NEW)
+                        new UpgradeStatus(FeatureLevels.MIN_WEIR_VERSION_LEVEL, List.of(), NEW)
                                 .enabledUpTo(FeatureLevels.MAX_WEIR_VERSION_LEVEL))
                 .noneMatch(line -> line.contains("changelog"));
     }

@@ -239,7 +239,7 @@ final class KafkaCases {
     }
 
     private void writeText(String name, Type type, int index) throws IOException {
-        boolean isRequired = NAMES.contains(name) || api.requiresShareGroups();
+        boolean isRequired = NAMES.contains(name) || api.name().contains("SHARE");
         if (index == OUTSIDE && type.isNullable() && !isRequired) {
             writeLength(type, -1, Short.BYTES);
             return;
@@ -257,7 +257,7 @@ final class KafkaCases {
             case "group_id" -> "group-" + GROUPS.incrementAndGet();
             // Only in these APIs does a new member choose its id.
             case "member_id" ->
-                    api == KafkaApi.CONSUMER_GROUP_HEARTBEAT || api.requiresShareGroups()
+                    api == KafkaApi.CONSUMER_GROUP_HEARTBEAT || api.name().contains("SHARE")
                             ? "member"
                             : "";
             default -> RequestShape.TOPIC;

@@ -38,9 +38,8 @@ public final class MetadataBatchCodec {
                 Batch.RECORDS_FIELD_NUMBER, MetadataRecordCodec.encode(record));
     }
 
-    /// Compresses the records of an encoded batch. Only nodes that support
-    /// [dev.weir.common.feature.FeatureLevels#GROWTH_LEVEL] can decode the result, whose bytes
-    /// depend on the version of zlib.
+    /// Compresses the records of an encoded batch. The result's bytes depend on the version of
+    /// zlib.
     ///
     /// @param encoded a result of [#encode] of at most [MetadataBatch#MAX_UNCOMPRESSED_BYTES]
     public static byte[] compress(byte[] encoded) {

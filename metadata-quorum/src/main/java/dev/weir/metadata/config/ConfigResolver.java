@@ -121,10 +121,6 @@ public record ConfigResolver(ClusterImage image, int nodeId, Map<String, String>
                 && image.topics()
                         .topic(topicId)
                         .filter(topic -> TopicNameValidator.isRestricted(topic.name()))
-                        .filter(
-                                topic ->
-                                        TopicNameValidator.isInternalAt(
-                                                topic.name(), image.featureLevel()))
                         .isPresent();
     }
 

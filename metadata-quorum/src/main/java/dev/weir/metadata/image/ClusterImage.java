@@ -103,7 +103,7 @@ public record ClusterImage(
                 FeatureLevelSet.WEIR_VERSION, FeatureLevels.MIN_WEIR_VERSION_LEVEL);
     }
 
-    /// Returns the position of this image, or empty below feature level 7.
+    /// Returns the position of this image, or empty if no timeline has started yet.
     public Optional<TimelinePosition> position() {
         return activation.timelines().position(offset);
     }

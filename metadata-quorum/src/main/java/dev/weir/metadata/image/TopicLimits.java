@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.image;
 
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.validation.TopicNameValidator;
 
 import java.util.List;
@@ -47,7 +46,6 @@ public record TopicLimits(ClusterImage image, int defaultLimit) {
     public static List<Integer> schemaNodes(ClusterImage image) {
         return image.topics()
                 .topic(TopicNameValidator.SCHEMAS_TOPIC)
-                .filter(_ -> image.featureLevel() >= FeatureLevels.SCHEMA_REGISTRY_LEVEL)
                 .map(topic -> topic.partitions().getFirst())
                 .map(
                         state ->

@@ -6,6 +6,7 @@ import dev.weir.metadata.QuorumException;
 import dev.weir.metadata.codec.MetadataBatchCodec;
 import dev.weir.metadata.history.FileMetadataHistory;
 import dev.weir.metadata.history.HistoryRetention;
+import dev.weir.metadata.identity.DirectoryIdentity;
 import dev.weir.metadata.identity.MetadataDirectory;
 import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ClusterImage;
@@ -67,6 +68,19 @@ final class StoppedVoterLog {
         }
         log.readHistory(directory.historyPath());
         return log;
+    }
+
+    /// Returns the image at the end of the readable part of a log. Changes no file.
+    static ClusterImage peek(Path directory, DirectoryIdentity identity) {
+        var group = RaftGroupDirectory.groupPath(directory, identity);
+        var log = new StoppedVoterLog();
+        try {
+            log.readSnapshot(group.resolve("sm"));
+            log.readSegments(group.resolve("current"));
+        } catch (IOException | RuntimeException _) {
+            // The voter repairs a torn tail when it starts, and reports any other failure.
+        }
+        return log.image;
     }
 
     private void readSnapshot(Path directory) throws IOException {

@@ -5,6 +5,7 @@ import dev.weir.metadata.QuorumException;
 import dev.weir.metadata.identity.AtomicFile;
 import dev.weir.metadata.identity.DirectoryIdentity;
 import dev.weir.metadata.identity.MetadataDirectory;
+import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.quorum.peer.VoterIntegrityFile;
 import dev.weir.metadata.quorum.peer.core.VoterIntegrityState;
 
@@ -60,6 +61,14 @@ public record VoterDirectory(Path path) {
         } catch (IOException e) {
             throw new QuorumException.Io(file, "read", e);
         }
+    }
+
+    /// Returns the metadata in the directory's log, including uncommitted changes, as far as it is
+    /// readable. The image is empty if there is no log. Takes no lock and changes no file.
+    public ClusterImage peekImage() {
+        return MetadataQuorum.identityOf(path)
+                .map(identity -> StoppedVoterLog.peek(path, identity))
+                .orElse(ClusterImage.EMPTY);
     }
 
     /// Returns whether any identity of this directory was removed or replaced. This proves that the

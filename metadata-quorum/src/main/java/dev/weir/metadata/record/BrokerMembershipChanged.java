@@ -7,7 +7,6 @@ import java.util.UUID;
 
 /// A metadata record that marks a broker as joining, active, decommissioning or decommissioned
 /// ([BrokerMembership]). This state stays in the metadata after the broker is unregistered.
-/// Requires [dev.weir.common.feature.FeatureLevels#REASSIGNMENT_LEVEL].
 ///
 /// @param directoryId the id of the broker's first log directory, which distinguishes a
 ///   decommissioned node from a new node that reuses its node id

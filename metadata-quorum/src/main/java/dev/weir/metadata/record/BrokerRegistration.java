@@ -22,8 +22,8 @@ import java.util.UUID;
 /// @param directories the ids of the log directories, the main directory first; never empty
 /// @param weirVersionMin the lowest supported level of `weir.version`, inclusive
 /// @param weirVersionMax the highest supported level of `weir.version`, inclusive
-/// @param maxReplicas the number of replicas that fit the process's heap; empty if it registered
-///   below [dev.weir.common.feature.FeatureLevels#GROWTH_LEVEL], until a [ReplicaLimitReported]
+/// @param maxReplicas the number of replicas that fit the process's heap; empty in migrated
+///   metadata, until the broker registers again
 public record BrokerRegistration(
         int nodeId,
         UUID incarnation,

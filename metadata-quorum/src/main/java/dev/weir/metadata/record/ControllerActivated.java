@@ -15,8 +15,8 @@ import java.util.UUID;
 ///
 /// @param term the Raft term in which the controller was elected
 /// @param activationId one more than the last applied activation id that the controller has seen
-/// @param timelineId the random id of the timeline that the activation starts (ADR 0045); empty
-///   below feature level 7
+/// @param timelineId the random id of the timeline that the activation starts (ADR 0045); empty in
+///   a stored record from before there were timelines
 public record ControllerActivated(long term, long activationId, Optional<UUID> timelineId)
         implements MetadataRecord {
 

@@ -7,7 +7,7 @@ import java.util.UUID;
 
 /// The metadata record that is written when an operator accepts that a partition may have lost
 /// records in an unclean leader election. It changes neither the leader epoch nor the partition
-/// epoch. Requires the feature level [dev.weir.common.feature.FeatureLevels#RECOVERY_LEVEL].
+/// epoch.
 ///
 /// @param uncleanEpoch the leader epoch of the partition's latest unclean election
 ///   ([PartitionState#uncleanEpoch]); at least 1

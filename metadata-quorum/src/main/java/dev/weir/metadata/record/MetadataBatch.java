@@ -75,7 +75,7 @@ public record MetadataBatch(
                 activationId, 0, List.of(new ControllerActivated(term, activationId, timelineId)));
     }
 
-    /// Returns the batch that activates a controller below feature level 7.
+    /// Returns a batch that activates a controller without starting a timeline.
     public static MetadataBatch activation(long term, long activationId) {
         return activation(term, activationId, Optional.empty());
     }

@@ -36,7 +36,7 @@ public record MetadataChangeAuthor(String principal, String host, String protoco
     /// The kinds of principal.
     @StableConstants
     public enum Kind {
-        /// The change was made below feature level 6.
+        /// The stored change does not name the kind.
         UNKNOWN,
         USER,
         SUPER_USER,

@@ -3,7 +3,7 @@ package dev.weir.metadata.record;
 
 import java.util.UUID;
 
-/// A metadata record about objects of tiered storage. Needs feature level 13.
+/// A metadata record about objects of tiered storage.
 public sealed interface RemoteLogRecord extends MetadataRecord
         permits RemoteLogChanged, RemoteLogTombstone, RemoteLogTombstoneRemoved {
 

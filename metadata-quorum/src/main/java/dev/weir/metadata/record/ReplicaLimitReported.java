@@ -4,9 +4,7 @@ package dev.weir.metadata.record;
 import dev.weir.common.validation.ArgumentChecks;
 
 /// A metadata record that adds to a broker's registration the number of replicas that the broker
-/// can host. It is needed after an upgrade, because a broker that started while the cluster's
-/// feature level was below [dev.weir.common.feature.FeatureLevels#GROWTH_LEVEL] has registered
-/// without that number. The broker keeps its session and its leaderships.
+/// can host. The controller does not write it, but stored metadata logs may contain it.
 ///
 /// @param maxReplicas the number of replicas that fit the process's heap; at least 1
 public record ReplicaLimitReported(int nodeId, long registrationNumber, int maxReplicas)

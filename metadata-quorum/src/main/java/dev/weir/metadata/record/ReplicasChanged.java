@@ -5,8 +5,7 @@ import dev.weir.common.validation.ArgumentChecks;
 
 import java.util.UUID;
 
-/// A metadata record that sets, advances or completes the reassignment of a partition. Requires
-/// [dev.weir.common.feature.FeatureLevels#REASSIGNMENT_LEVEL].
+/// A metadata record that sets, advances or completes the reassignment of a partition.
 ///
 /// Like [PartitionChanged], it holds the complete new state, whose partition epoch must be exactly
 /// one more than the current one. The replicas, the ISR and the leader therefore change atomically.

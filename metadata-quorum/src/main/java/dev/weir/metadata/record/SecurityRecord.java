@@ -7,8 +7,7 @@ import dev.weir.common.security.QuotaKey;
 import dev.weir.common.security.ScramAlgorithm;
 import dev.weir.common.security.ScramVerifier;
 
-/// A metadata record that changes a user, an ACL or a quota. Requires feature level
-/// [dev.weir.common.feature.FeatureLevels#SECURITY_LEVEL].
+/// A metadata record that changes a user, an ACL or a quota.
 public sealed interface SecurityRecord extends MetadataRecord {
     /// The kinds of entries that these records change.
     enum Subject {
@@ -34,8 +33,7 @@ public sealed interface SecurityRecord extends MetadataRecord {
     /// Removes an existing verifier. The user ceases to exist with its last verifier.
     record CredentialRemoved(String user, ScramAlgorithm algorithm) implements SecurityRecord {}
 
-    /// Blocks a user that is not blocked yet. Requires
-    /// [dev.weir.common.feature.FeatureLevels#CLIENT_ISOLATION_LEVEL].
+    /// Blocks a user that is not blocked yet.
     record UserBlocked(String user) implements SecurityRecord {}
 
     /// Removes an existing block.

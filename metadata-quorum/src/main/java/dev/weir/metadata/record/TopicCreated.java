@@ -10,8 +10,8 @@ import java.util.UUID;
 /// the same batch, starting at index 0.
 ///
 /// @param topicId a random id that is never reused
-/// @param owner pays for the topic's replicas; [ResourceOwner#UNKNOWN] below
-///   [dev.weir.common.feature.FeatureLevels#CLIENT_ISOLATION_LEVEL]
+/// @param owner pays for the topic's replicas; [ResourceOwner#UNKNOWN] if the stored record names
+///   none
 public record TopicCreated(UUID topicId, String name, ResourceOwner owner)
         implements MetadataRecord {
 

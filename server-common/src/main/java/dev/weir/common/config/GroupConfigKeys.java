@@ -307,14 +307,6 @@ public final class GroupConfigKeys {
         return Optional.of(Math.round(totalMs));
     }
 
-    /// Returns whether a key of a group or topic is unknown to versions without share groups.
-    public static boolean requiresShareGroups(String name) {
-        return name.startsWith("share.retry.")
-                || name.startsWith("errors.deadletterqueue.")
-                || name.equals(SHARE_ORDERING.name())
-                || name.equals(SHARE_MAX_PENDING_RECORDS.name());
-    }
-
     /// Returns whether this is a key of groups that Kafka does not have.
     public static boolean isExtension(String name) {
         return EXTENSIONS.stream().anyMatch(key -> key.name().equals(name));

@@ -183,20 +183,6 @@ public final class TieringConfigKeys {
         return isLocation(name) || name.equals(DELETE_DELAY_MS.name());
     }
 
-    /// Returns whether a setting needs nodes that support tiered storage. Earlier versions accepted
-    /// Kafka's topic keys, which have no effect until tiering is enabled.
-    public static boolean requiresTiering(String name, String value) {
-        return name.equals(ENABLE.name())
-                ? Boolean.parseBoolean(value)
-                : name.equals(UNCLEAN_LOCAL_RETENTION.name())
-                        || ALL.stream()
-                                .anyMatch(
-                                        key ->
-                                                key.name().equals(name)
-                                                        && !key.levels()
-                                                                .contains(ConfigKey.Level.TOPIC));
-    }
-
     private static ConfigKey topicFlag(String name, String doc) {
         return new ConfigKey(
                 name,

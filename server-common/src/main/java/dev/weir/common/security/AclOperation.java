@@ -29,7 +29,7 @@ public enum AclOperation {
     GRANT;
 
     /// Returns whether Kafka lacks this operation. Only an ACL that names such an operation allows
-    /// it, and that ACL needs feature level 6.
+    /// it.
     public boolean isExtension() {
         return this == OPERATE || this == GRANT;
     }

@@ -13,11 +13,4 @@ public record QuotaChange(QuotaEntity entity, SortedMap<QuotaKey, Optional<Doubl
     public QuotaChange {
         values = Collections.unmodifiableSortedMap(new TreeMap<>(values));
     }
-
-    /// Returns whether the change sets a limit that needs feature level 6, because older nodes
-    /// would not enforce it.
-    public boolean setsOtherThanByteRate() {
-        return values.entrySet().stream()
-                .anyMatch(entry -> entry.getValue().isPresent() && !entry.getKey().isByteRate());
-    }
 }

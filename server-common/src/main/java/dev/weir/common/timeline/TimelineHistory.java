@@ -14,8 +14,8 @@ import java.util.UUID;
 /// *timeline*: a section of the metadata log with a random id, much as in PostgreSQL. Changes made
 /// after a restore thus have a different timeline id than the lost changes at the same offsets.
 ///
-/// @param formationId the id of the cluster's first timeline; empty while the feature
-///   `weir.version` is below level 7
+/// @param formationId the id of the cluster's first timeline; empty until a controller has started
+///   one
 /// @param timelines the timelines that lead to the current metadata, oldest first and at most
 ///   [#MAX_TIMELINES]; empty if `formationId` is empty
 public record TimelineHistory(Optional<UUID> formationId, List<Timeline> timelines) {

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.common.validation;
 
-import dev.weir.common.feature.FeatureLevels;
-
 import java.util.Optional;
 import java.util.Set;
 
@@ -68,14 +66,6 @@ public final class TopicNameValidator {
     /// Returns whether `name` is an internal topic, which clients may not create.
     public static boolean isInternal(String name) {
         return INTERNAL.contains(name);
-    }
-
-    /// Like [#isInternal(String)], for an existing topic. Below the schema registry's feature
-    /// level, a topic with that name was created by a client of an earlier version.
-    public static boolean isInternalAt(String name, int featureLevel) {
-        return isInternal(name)
-                && (!name.equals(SCHEMAS_TOPIC)
-                        || featureLevel >= FeatureLevels.SCHEMA_REGISTRY_LEVEL);
     }
 
     /// Returns whether `name` is an internal topic that only super users may configure.

@@ -116,37 +116,6 @@ public enum KafkaApi {
         return (short) maxVersion;
     }
 
-    /// Returns the highest version to advertise in a cluster that has not enabled transactions, or
-    /// -1 if the API is not advertised there. Produce 12 is left out because clients take it as a
-    /// sign that partitions join a transaction implicitly (KIP-890).
-    public short maxVersionWithoutTransactions() {
-        return switch (this) {
-            case PRODUCE -> 11;
-            case ADD_PARTITIONS_TO_TXN,
-                    ADD_OFFSETS_TO_TXN,
-                    END_TXN,
-                    WRITE_TXN_MARKERS,
-                    TXN_OFFSET_COMMIT ->
-                    -1;
-            default -> maxVersion();
-        };
-    }
-
-    /// Returns whether the API is advertised only while share groups are enabled.
-    public boolean requiresShareGroups() {
-        return switch (this) {
-            case SHARE_GROUP_HEARTBEAT,
-                    SHARE_GROUP_DESCRIBE,
-                    SHARE_FETCH,
-                    SHARE_ACKNOWLEDGE,
-                    DESCRIBE_SHARE_GROUP_OFFSETS,
-                    ALTER_SHARE_GROUP_OFFSETS,
-                    DELETE_SHARE_GROUP_OFFSETS ->
-                    true;
-            default -> false;
-        };
-    }
-
     /// Returns whether a request version is supported.
     public boolean supportsVersion(int version) {
         return version >= minVersion && version <= maxVersion;

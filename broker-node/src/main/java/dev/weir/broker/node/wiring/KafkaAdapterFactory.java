@@ -141,9 +141,7 @@ final class KafkaAdapterFactory {
     ///
     /// @param node the view of the cluster that is advertised to clients
     private KafkaHandlerRegistry handlers(KafkaClusterView node) {
-        var handlers =
-                new KafkaHandlerRegistry(
-                        catalog.reads()::areTransactionsEnabled, shares.members()::isEnabled);
+        var handlers = new KafkaHandlerRegistry();
         registerDataHandlers(handlers, node);
         new AdminHandlerRegistrar(
                         admin.services(),

@@ -3,7 +3,6 @@ package dev.weir.broker.node.wiring;
 
 import dev.weir.broker.foundation.config.BrokerConfigKey;
 import dev.weir.broker.foundation.limits.memory.HeapScale;
-import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.grpc.schema.SchemaGrpcHandler;
 import dev.weir.broker.memory.MemoryLimits;
 import dev.weir.broker.service.catalog.LeadershipConfirmer;
@@ -25,12 +24,10 @@ import java.util.concurrent.CompletableFuture;
 public final class SchemaWiring {
 
     private final SchemaRegistry registry;
-    private final MetadataSource metadata;
 
     SchemaWiring(WiringContext context) {
         var dependencies = context.dependencies;
         var budgets = context.budgets;
-        metadata = context.metadata;
         Optional<SchemaLoader> external =
                 Optional.ofNullable(dependencies.config().find(BrokerConfigKey.SCHEMA_REGISTRY_URL))
                         .map(url -> new ExternalSchemaLoader(url.reveal()));
@@ -85,6 +82,6 @@ public final class SchemaWiring {
     }
 
     public SchemaDecoders decoders() {
-        return new SchemaDecoders(resolver(), () -> metadata.image().featureLevel());
+        return new SchemaDecoders(resolver());
     }
 }

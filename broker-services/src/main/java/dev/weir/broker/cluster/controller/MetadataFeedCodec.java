@@ -63,7 +63,6 @@ final class MetadataFeedCodec {
                 new MetadataBatch(activation.activationId(), activation.lastSeq(), delta.records());
         var encoded = MetadataBatchCodec.encode(batch);
         if (encoded.length > MetadataBatch.MAX_BYTES) {
-            // The controller has compressed it too, so the feature level allows this.
             encoded = MetadataBatchCodec.compress(encoded);
         }
         return ImageChange.newBuilder()

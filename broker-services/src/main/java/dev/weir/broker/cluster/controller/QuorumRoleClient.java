@@ -85,13 +85,10 @@ public record QuorumRoleClient(
                     QuorumRoleServiceGrpc.newBlockingStub(channel)
                             .withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS));
         } catch (StatusRuntimeException e) {
-            throw switch (e.getStatus().getCode()) {
-                case FAILED_PRECONDITION ->
-                        new RefusedException(String.valueOf(e.getStatus().getDescription()));
-                case UNIMPLEMENTED ->
-                        new RefusedException("it runs an older version of Weir; upgrade it first");
-                default -> e;
-            };
+            if (e.getStatus().getCode() == Status.Code.FAILED_PRECONDITION) {
+                throw new RefusedException(String.valueOf(e.getStatus().getDescription()));
+            }
+            throw e;
         } finally {
             channel.shutdownNow();
         }

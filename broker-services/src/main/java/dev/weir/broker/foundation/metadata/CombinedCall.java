@@ -48,7 +48,6 @@ final class CombinedCall {
     private final CommandCombiner.Sender sender;
     private final ArrayDeque<Part> remaining = new ArrayDeque<>();
     private Runnable onEnd = () -> {};
-    private int maxParts = ControllerCommand.Combined.MAX_PARTS;
 
     CombinedCall(CommandCombiner.Sender sender) {
         this.sender = sender;
@@ -103,7 +102,8 @@ final class CombinedCall {
         long bytes = 0;
         for (var part : remaining) {
             bytes += CommandCodec.sizeBytes(part.command().withoutAuthor());
-            if (parts.size() == maxParts || (bytes > MetadataBatch.MAX_BYTES && !parts.isEmpty())) {
+            if (parts.size() == ControllerCommand.Combined.MAX_PARTS
+                    || (bytes > MetadataBatch.MAX_BYTES && !parts.isEmpty())) {
                 break;
             }
             parts.add(part);
@@ -139,9 +139,6 @@ final class CombinedCall {
                 }
             }
             case Committed _ -> complete(1, outcome);
-            case Rejected(var rejection, _)
-                    when rejection.code() == Code.UNSUPPORTED_VERSION && sentCount > 1 ->
-                    sendSeparately();
             case Rejected(var rejection, _) when rejection.code() != Code.BUSY ->
                     complete(1, outcome);
             case Rejected _, CommandOutcome.NotController _ -> complete(remaining.size(), outcome);
@@ -149,19 +146,6 @@ final class CombinedCall {
                 complete(sentCount, outcome);
                 complete(remaining.size(), NOT_SENT);
             }
-        }
-    }
-
-    /// Continues with a controller of an earlier version, during a rolling upgrade. Only security
-    /// changes depend on their order.
-    private void sendSeparately() {
-        maxParts = 1;
-        while (!remaining.isEmpty()
-                && !(remaining.element().command().withoutAuthor()
-                        instanceof ControllerCommand.SecurityCommand)) {
-            var single = new CombinedCall(sender);
-            single.add(remaining.remove());
-            single.sendNext();
         }
     }
 

@@ -21,8 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Reports the topic defaults in this node's configuration file to the controller, which uses them
-/// to initialize the cluster-wide defaults (ADR 0029). A controller of an older version rejects the
-/// report, so it is retried.
+/// to initialize the cluster-wide defaults (ADR 0029). The report is retried until it succeeds.
 ///
 /// Thread-safe.
 public final class TopicDefaultsReporter implements AutoCloseable {

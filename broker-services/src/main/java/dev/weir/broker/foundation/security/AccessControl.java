@@ -309,7 +309,7 @@ public final class AccessControl {
                             resolveByName(image, name, caller, operation);
                     case RequestedTopic.ById(var id) -> resolveById(image, id, caller, operation);
                 };
-        if (isReadOnly(image, topic, caller, operation)) {
+        if (isReadOnly(topic, caller, operation)) {
             throw new ApiException(TopicErrors.internal(topic.name()));
         }
         return topic;
@@ -326,13 +326,13 @@ public final class AccessControl {
         return topic.filter(
                 found ->
                         allows(caller, operation, found.name())
-                                && !isReadOnly(image, found, caller, operation));
+                                && !isReadOnly(found, caller, operation));
     }
 
     private static boolean isReadOnly(
-            ClusterImage image, TopicImage topic, RequestContext caller, Operation operation) {
+            TopicImage topic, RequestContext caller, Operation operation) {
         return MODIFYING_OPERATIONS.contains(operation)
-                && TopicNameValidator.isInternalAt(topic.name(), image.featureLevel())
+                && TopicNameValidator.isInternal(topic.name())
                 && !(caller.principal() instanceof Principal.Node);
     }
 

@@ -3,7 +3,6 @@ package dev.weir.broker.operations.reassignment;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
-import dev.weir.broker.foundation.error.ControllerErrors;
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.security.AccessControl;
 import dev.weir.broker.foundation.security.RequestContext;
@@ -12,9 +11,7 @@ import dev.weir.broker.operations.reassignment.core.DecommissionStatus;
 import dev.weir.broker.service.admin.command.CommandSubmitter;
 import dev.weir.broker.service.admin.voters.VoterChangeService;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.controller.core.ControllerCommand.MembershipChange;
-import dev.weir.metadata.controller.core.FeatureGate;
 import dev.weir.metadata.image.ClusterImage;
 
 import java.util.ArrayList;
@@ -68,17 +65,6 @@ public final class DecommissionService {
             boolean mayShrink,
             RequestContext caller) {
         var commands = authorize(nodeId, caller);
-        if (mayShrink) {
-            // Checked here, because an older controller cannot decode the command.
-            FeatureGate.require(
-                            metadata.image(),
-                            FeatureLevels.RECOVERY_LEVEL,
-                            "shrinking the internal topics")
-                    .ifPresent(
-                            rejection -> {
-                                throw new ApiException(ControllerErrors.of(rejection));
-                            });
-        }
         return commands.latestImage()
                 .thenCompose(
                         image -> {

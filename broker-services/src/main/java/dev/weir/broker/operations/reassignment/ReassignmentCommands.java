@@ -3,7 +3,6 @@ package dev.weir.broker.operations.reassignment;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
-import dev.weir.broker.foundation.error.ControllerErrors;
 import dev.weir.broker.foundation.error.Failures;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.core.Visibility;
@@ -11,14 +10,12 @@ import dev.weir.broker.operations.reassignment.core.PlacementPlan;
 import dev.weir.broker.service.admin.command.CommandSubmitter;
 import dev.weir.broker.service.admin.command.CommittedCommandResult;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ControllerCommand.AlterReassignments;
 import dev.weir.metadata.controller.core.ControllerCommand.AlterReassignments.Origin;
 import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
 import dev.weir.metadata.controller.core.ControllerCommand.MembershipChange;
-import dev.weir.metadata.controller.core.FeatureGate;
 import dev.weir.metadata.image.ClusterImage;
 
 import java.util.ArrayList;
@@ -50,25 +47,8 @@ record ReassignmentCommands(
     /// Returns metadata that includes every change that was committed before this call. A plan from
     /// older metadata could undo a reassignment that another node has just started.
     CompletionStage<ClusterImage> latestImage() {
-        FeatureGate.require(
-                        submitter.metadata().image(),
-                        FeatureLevels.REASSIGNMENT_LEVEL,
-                        "partition reassignment")
-                .ifPresent(
-                        rejection -> {
-                            throw new ApiException(ControllerErrors.of(rejection));
-                        });
-        return latestImageAtAnyLevel();
-    }
-
-    /// Like [#latestImage], but returns this node's metadata if the feature level is too low. The
-    /// controller may then run an older version, which does not know the command.
-    CompletionStage<ClusterImage> latestImageAtAnyLevel() {
-        var metadata = submitter.metadata();
-        return metadata.image().featureLevel() < FeatureLevels.REASSIGNMENT_LEVEL
-                ? CompletableFuture.completedStage(metadata.image())
-                : send(new AlterReassignments(new TreeMap<>(), true))
-                        .thenApply(_ -> metadata.image());
+        return send(new AlterReassignments(new TreeMap<>(), true))
+                .thenApply(_ -> submitter.metadata().image());
     }
 
     /// Returns a copy whose commands have no author, so that no user's share applies to them.

@@ -163,7 +163,7 @@ public final class ReassignmentService {
             boolean allowReplicationFactorChange,
             RequestContext caller) {
         var commands = authorize(caller);
-        return commands.latestImageAtAnyLevel()
+        return commands.latestImage()
                 .thenApply(image -> new TargetValidator(image, access, caller))
                 .thenCompose(
                         validator ->

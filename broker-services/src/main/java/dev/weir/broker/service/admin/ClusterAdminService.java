@@ -3,7 +3,6 @@ package dev.weir.broker.service.admin;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
-import dev.weir.broker.foundation.error.ControllerErrors;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.security.AccessControl;
@@ -19,7 +18,6 @@ import dev.weir.metadata.controller.core.CommandResult.LeadersElected;
 import dev.weir.metadata.controller.core.CommandResult.VotersUpdated;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
-import dev.weir.metadata.controller.core.FeatureGate;
 import dev.weir.metadata.record.QuorumVoter;
 
 import java.util.Collection;
@@ -118,12 +116,6 @@ public final class ClusterAdminService {
                             "feature_level",
                             "must be at least the current level %d, not %d; the level cannot be lowered"
                                     .formatted(image.featureLevel(), level)));
-        }
-        // The controller repeats this check, but an outdated controller does not know the command
-        // and could not name the nodes.
-        var unsupported = FeatureGate.requireSupport(image, level);
-        if (unsupported.isPresent()) {
-            throw new ApiException(ControllerErrors.of(unsupported.get()));
         }
         return submitter.submit(
                 new ControllerCommand.FinalizeUpgrade(level, validateOnly), Done.class, caller);

@@ -13,8 +13,6 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.service.admin.command.CommandSubmitter;
 import dev.weir.broker.service.admin.command.CommittedCommandResult;
-import dev.weir.common.feature.FeatureLevels;
-import dev.weir.common.limits.ResourceOwner;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.controller.core.CommandResult.TopicCreatedOrAltered;
 import dev.weir.metadata.controller.core.CommandResult.TopicRemoved;
@@ -119,7 +117,7 @@ public final class TopicAdminService {
                         request.validateOnly,
                         false,
                         assignment,
-                        ownerOf(caller));
+                        caller.owner());
         return submitter
                 .submit(command, TopicCreatedOrAltered.class, caller)
                 .thenApply(
@@ -133,13 +131,6 @@ public final class TopicAdminService {
                             return new TopicChange(
                                     latest(decided), List.of(), committed.metadataOffset());
                         });
-    }
-
-    /// Returns no owner while an older node may be the controller, which would reject the command.
-    private ResourceOwner ownerOf(RequestContext caller) {
-        return metadata.image().featureLevel() >= FeatureLevels.CLIENT_ISOLATION_LEVEL
-                ? caller.owner()
-                : ResourceOwner.UNKNOWN;
     }
 
     public CompletionStage<CommittedCommandResult<TopicRemoved>> delete(
@@ -194,7 +185,7 @@ public final class TopicAdminService {
                         request.configs,
                         request.validateOnly,
                         request.replicaAssignment,
-                        ownerOf(caller));
+                        caller.owner());
         return submitter
                 .submit(command, TopicCreatedOrAltered.class, caller)
                 .thenApply(

@@ -14,7 +14,6 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.ResolvedTopic;
 import dev.weir.broker.service.admin.EffectiveConfigs;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.limits.LimitUsage;
 import dev.weir.metadata.history.ImageLookupResult;
 import dev.weir.metadata.image.ClusterImage;
@@ -162,11 +161,6 @@ public final class MetadataReadService {
     /// Returns a new map of the registered brokers by node id.
     public SortedMap<Integer, BrokerMetadata> brokers() {
         return MetadataView.brokers(metadata.image());
-    }
-
-    /// Returns whether the cluster's feature level enables transactions.
-    public boolean areTransactionsEnabled() {
-        return metadata.image().featureLevel() >= FeatureLevels.TRANSACTIONS_LEVEL;
     }
 
     /// Returns the node that leads the quorum, if this node knows one.

@@ -102,7 +102,7 @@ public final class MetadataView {
         return image.features().getOrDefault(FeatureLevelSet.WEIR_VERSION, 0);
     }
 
-    /// Returns the timeline position, or empty below feature level 7.
+    /// Returns the timeline position, or empty if no timeline has started yet.
     public Optional<TimelinePosition> position() {
         return image.position();
     }

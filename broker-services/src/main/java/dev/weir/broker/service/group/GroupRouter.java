@@ -24,7 +24,6 @@ import dev.weir.broker.service.group.core.GroupSnapshot;
 import dev.weir.broker.service.group.model.GroupApiErrors;
 import dev.weir.broker.service.group.share.core.ShareEvent;
 import dev.weir.broker.service.group.share.core.ShareResult;
-import dev.weir.common.feature.FeatureLevels;
 
 import java.util.Objects;
 import java.util.Optional;
@@ -84,9 +83,7 @@ public record GroupRouter(
     CompletableFuture<Void> authorize(RequestContext caller, Operation operation, String group) {
         return CompletableFuture.runAsync(
                 () -> {
-                    if (!group.isEmpty()
-                            || metadata().image().featureLevel()
-                                    < FeatureLevels.KAFKA_COMPATIBILITY_LEVEL) {
+                    if (!group.isEmpty()) {
                         GroupApiErrors.requireName(group);
                     }
                     access.requireGroup(caller, operation, group);

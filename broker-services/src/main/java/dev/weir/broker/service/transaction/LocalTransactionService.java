@@ -3,7 +3,6 @@ package dev.weir.broker.service.transaction;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
-import dev.weir.broker.foundation.error.ControllerErrors;
 import dev.weir.broker.foundation.security.AccessControl;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.RequestContext;
@@ -20,9 +19,7 @@ import dev.weir.broker.service.transaction.model.TransactionDetails;
 import dev.weir.broker.service.transaction.model.TransactionErrors;
 import dev.weir.broker.service.transaction.model.TransactionFilter;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.validation.GroupIdValidator;
-import dev.weir.metadata.controller.core.FeatureGate;
 import dev.weir.replica.core.transaction.ProducerIdentity;
 import dev.weir.replica.core.transaction.TransactionalProducerIds;
 
@@ -83,7 +80,7 @@ public final class LocalTransactionService {
     /// @param owner the incarnation of the node that holds the client's stream; empty for a Kafka
     ///   client
     /// @param clientId shown to operators and to the instances that this one fences; may be empty
-    /// @return also fails with `INVALID_TRANSACTION_TIMEOUT` or `FEATURE_LEVEL_TOO_LOW`
+    /// @return also fails with `INVALID_TRANSACTION_TIMEOUT`
     public CompletableFuture<ProducerIdentity> init(
             String id,
             int timeoutMs,
@@ -380,20 +377,7 @@ public final class LocalTransactionService {
 
     CompletableFuture<Void> authorizeInit(String id, int timeoutMs, RequestContext caller) {
         return authorize(id, Operation.WRITE, caller)
-                .thenRun(this::requireFeatureLevel)
                 .thenRun(() -> TransactionErrors.requireTimeout(timeoutMs, maxTimeoutMs));
-    }
-
-    /// Keeps transactional batches, and the coordinator's topic, away from older versions.
-    void requireFeatureLevel() {
-        var rejection =
-                FeatureGate.require(
-                        routes.metadata().image(),
-                        FeatureLevels.TRANSACTIONS_LEVEL,
-                        "a transaction");
-        if (rejection.isPresent()) {
-            throw new ApiException(ControllerErrors.of(rejection.get()));
-        }
     }
 
     private CompletableFuture<TransactionResult> submit(

@@ -66,10 +66,9 @@ public final class TransactionService {
 
     /// Returns the node id of a transactional id's coordinator. The id need not exist yet.
     ///
-    /// @return fails with `NOT_COORDINATOR` while there is none, or with `FEATURE_LEVEL_TOO_LOW`
+    /// @return fails with `NOT_COORDINATOR` while there is none
     public CompletableFuture<Integer> findCoordinator(String id, RequestContext caller) {
         return local.authorize(id, Operation.DESCRIBE, caller)
-                .thenRun(local::requireFeatureLevel)
                 .thenCompose(_ -> routes.findCoordinator(id))
                 .thenApply(
                         leader ->

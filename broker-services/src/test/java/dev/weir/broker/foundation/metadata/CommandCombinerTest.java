@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Timeout;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
@@ -103,26 +104,16 @@ class CommandCombinerTest {
     }
 
     @Test
-    void earlierControllerReceivesThePartsSeparately() throws Exception {
-        var outcomes = together(delete("a"), delete("b"));
-
-        expect(delete("a"), delete("b")).complete(rejected(Code.UNSUPPORTED_VERSION));
-
-        var _ = expect(delete("a"));
-        expect(delete("b")).complete(new Committed(DONE, 2));
-        assertThat(outcomes.getLast().get()).isEqualTo(new Committed(DONE, 2));
-    }
-
-    @Test
     void securityChangeIsNotSentAfterOneWithAnUnknownOutcome() throws Exception {
-        var outcomes = together(block("a"), block("b"));
-        expect(block("a"), block("b")).complete(rejected(Code.UNSUPPORTED_VERSION));
+        var blocks = new ControllerCommand[ControllerCommand.Combined.MAX_PARTS + 1];
+        Arrays.setAll(blocks, i -> block("user-" + i));
+        var outcomes = together(blocks);
 
-        expect(block("a")).complete(new CommandOutcome.Unknown("lost"));
+        expect(Arrays.copyOf(blocks, blocks.length - 1))
+                .complete(new CommandOutcome.Unknown("lost"));
 
-        assertThat(outcomes)
-                .map(CompletableFuture::get)
-                .hasExactlyElementsOfTypes(CommandOutcome.Unknown.class, Rejected.class);
+        assertThat(outcomes.getFirst().get()).isInstanceOf(CommandOutcome.Unknown.class);
+        assertThat(outcomes.getLast().get()).isInstanceOf(Rejected.class);
         assertThat(calls).isEmpty();
     }
 

@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.backup.core;
 
-import dev.weir.cli.copy.CommittedOffset;
-
 import org.jspecify.annotations.Nullable;
 
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -169,19 +166,6 @@ public record BackupManifest(
         return topics.stream()
                 .flatMap(topic -> topic.groups().keySet().stream())
                 .collect(Collectors.toSet());
-    }
-
-    /// Returns whether any stored or pending offset belongs to a share group.
-    public boolean hasShareGroups() {
-        var byTopic = new ArrayList<>(topics.stream().map(TopicBackup::groups).toList());
-        var pending = heldOffsets == null ? null : heldOffsets.pending();
-        if (pending != null) {
-            byTopic.addAll(pending.offsets().values());
-        }
-        return byTopic.stream()
-                .flatMap(byGroup -> byGroup.values().stream())
-                .flatMap(byPartition -> byPartition.values().stream())
-                .anyMatch(CommittedOffset::isShare);
     }
 
     /// Returns the versions that are not former ones.

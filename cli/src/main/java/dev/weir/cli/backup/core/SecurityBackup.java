@@ -56,10 +56,4 @@ public record SecurityBackup(
                 && Set.copyOf(quotas).containsAll(other.quotas)
                 && Set.copyOf(blockedUsers).containsAll(other.blockedUsers);
     }
-
-    /// Returns whether it has blocked users or quotas for IP addresses.
-    public boolean hasBlocksOrAddresses() {
-        return !blockedUsers.isEmpty()
-                || quotas.stream().anyMatch(quota -> quota.ip() != null || quota.isDefaultIp());
-    }
 }

@@ -16,7 +16,6 @@ import dev.weir.client.ErrorReasons;
 import dev.weir.client.Schemas;
 import dev.weir.client.WeirClient;
 import dev.weir.common.config.SchemaConfigKeys;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.text.TextEscaper;
 
 import java.util.ArrayList;
@@ -70,7 +69,6 @@ public final class SchemaImporter {
         if (export.equals(RegistryExport.EMPTY)) {
             return SchemaImportPlan.EMPTY;
         }
-        requireFeatureLevel();
         var target = new RegistryExporter(schemas).export();
         requireSameSchemas(export, target);
         var warnings = new ArrayList<String>();
@@ -114,15 +112,6 @@ public final class SchemaImporter {
         return target.highestId() > 0
                 && (purpose == Purpose.RESTORE_IN_PLACE
                         || admin.listTopics(false).getTopicsCount() > 0);
-    }
-
-    private void requireFeatureLevel() {
-        int level = admin.describeCluster().getFeatureLevel();
-        if (level < FeatureLevels.SCHEMA_REGISTRY_LEVEL) {
-            throw new CommandFailedException(
-                    "schemas need feature level %d, but the cluster is at level %d: upgrade it first; see 'weir cluster upgrade'"
-                            .formatted(FeatureLevels.SCHEMA_REGISTRY_LEVEL, level));
-        }
     }
 
     /// Returns whether the target has versions that did not come from the source.

@@ -125,8 +125,6 @@ import dev.weir.client.internal.connection.NodeConnections;
 import dev.weir.client.internal.rpc.ProtoConverter;
 import dev.weir.client.internal.rpc.RetryingRpcClient;
 
-import io.grpc.Status;
-
 import org.jspecify.annotations.Nullable;
 
 import java.time.Duration;
@@ -134,7 +132,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -169,10 +166,7 @@ public final class DefaultAdmin implements Admin {
                         .addAllReplicaAssignment(replicaLists(topic.replicaAssignment()))
                         .setValidateOnly(validateOnly)
                         .build();
-        var response =
-                mutate(
-                        validateOnly,
-                        stub -> supporting(topic.replicaAssignment(), stub).createTopic(request));
+        var response = mutate(validateOnly, stub -> stub.createTopic(request));
         if (!validateOnly) {
             nodes.recentChanges().onChanged(topic.name(), response.getMetadataOffset());
         }
@@ -206,10 +200,7 @@ public final class DefaultAdmin implements Admin {
                         .setAllowDeletion(mode == AlterMode.ALLOW_DELETION)
                         .setAllowKeyRemapping(change.allowsKeyRemapping())
                         .build();
-        var response =
-                mutate(
-                        request.getValidateOnly(),
-                        stub -> supporting(change.replicaAssignment(), stub).alterTopic(request));
+        var response = mutate(request.getValidateOnly(), stub -> stub.alterTopic(request));
         if (!request.getValidateOnly()) {
             nodes.recentChanges().onChanged(name, response.getMetadataOffset());
         }
@@ -746,29 +737,6 @@ public final class DefaultAdmin implements Admin {
         return assignment.stream()
                 .map(nodeIds -> ReplicaList.newBuilder().addAllNodeIds(nodeIds).build())
                 .toList();
-    }
-
-    /// Returns `stub` if its node can honour the assignment. An older node would ignore the field
-    /// and place the replicas elsewhere.
-    private static AdminServiceBlockingStub supporting(
-            List<List<Integer>> assignment, AdminServiceBlockingStub stub) {
-        if (assignment.isEmpty()) {
-            return stub;
-        }
-        var info =
-                MetadataServiceGrpc.newBlockingStub(stub.getChannel())
-                        .getServerInfo(GetServerInfoRequest.getDefaultInstance());
-        if (!info.getFeaturesList().contains("replica-assignment")) {
-            throw new ClientException.Rejected(
-                    Status.Code.UNIMPLEMENTED,
-                    ErrorReasons.UNSUPPORTED,
-                    "node "
-                            + info.getNodeId()
-                            + " runs a version of Weir that does not support replica assignments",
-                    Map.of(),
-                    Optional.empty());
-        }
-        return stub;
     }
 
     private static PartitionRef partitionRef(TopicPartition partition) {

@@ -509,10 +509,7 @@ public final class DefaultReader implements Reader {
         if (response.hasStartOffset()) {
             assignment.cursor.assumeEpoch(response.getLeaderEpoch());
         }
-        assignment.cursor.onLastStableOffset(
-                response.hasLastStableOffset()
-                        ? response.getLastStableOffset()
-                        : response.getHighWatermark());
+        assignment.cursor.onLastStableOffset(response.getLastStableOffset());
         int sizeBytes = response.getRecordBatches().size();
         if (sizeBytes > 0) {
             var batches = new ResponseBatches(ByteStrings.unwrap(response.getRecordBatches()));

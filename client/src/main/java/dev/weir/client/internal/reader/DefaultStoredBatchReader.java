@@ -62,9 +62,7 @@ public final class DefaultStoredBatchReader implements StoredBatchReader {
         return new BoundsImpl(
                 response.getLogStartOffset(),
                 response.getHighWatermark(),
-                response.hasLastStableOffset()
-                        ? response.getLastStableOffset()
-                        : response.getHighWatermark());
+                response.getLastStableOffset());
     }
 
     @Override
@@ -100,9 +98,7 @@ public final class DefaultStoredBatchReader implements StoredBatchReader {
                 current.onConsumed(batches.size());
                 return new ChunkImpl(
                         batches.asReadOnlyByteBuffer().slice(),
-                        response.hasLastStableOffset()
-                                ? response.getLastStableOffset()
-                                : response.getHighWatermark(),
+                        response.getLastStableOffset(),
                         response.getLeaderEpoch());
             }
         }

@@ -24,10 +24,6 @@ final class AcknowledgeLossDecider {
     private AcknowledgeLossDecider() {}
 
     static ControllerDecision decide(AcknowledgeLoss command, ClusterImage image) {
-        var unsupported = FeatureGate.requireForLossAcknowledgement(image);
-        if (unsupported.isPresent()) {
-            return new ControllerDecision.Reject(unsupported.get());
-        }
         var records = new ArrayList<MetadataRecord>();
         if (RecoveryAcknowledgement.pendingEpoch(image)
                 .equals(OptionalLong.of(command.recoveryEpoch()))) {

@@ -4,8 +4,8 @@ package dev.weir.metadata.controller.core;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigScope;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.validation.TopicNameValidator;
+import dev.weir.metadata.baseline.BaselineMigration;
 import dev.weir.metadata.codec.MetadataBatchCodec;
 import dev.weir.metadata.controller.core.CommandOutcome.NotController;
 import dev.weir.metadata.controller.core.CommandOutcome.Rejected;
@@ -31,7 +31,6 @@ import dev.weir.metadata.image.ApplyResult.Skipped;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.ConfigRemoved;
 import dev.weir.metadata.record.ConfigSet;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.metadata.record.MetadataRecord;
@@ -100,8 +99,7 @@ public final class ActiveController {
             new Unknown("the controller lost leadership while the change was being committed");
 
     /// The number of proposals in flight from which single ISR changes wait, and then share a
-    /// batch. They come in bursts from many leaders, and nodes of earlier versions do not combine
-    /// them.
+    /// batch. They come in bursts from many leaders.
     static final int MAX_PROPOSALS_BEFORE_SHARING = 16;
 
     /// Leaves a margin, because voters compress a batch again for observers, and their version of
@@ -244,19 +242,12 @@ public final class ActiveController {
     }
 
     private void activate(long term, List<ControllerEffect> effects) {
+        BaselineMigration.requirePossible(applied);
         var activationId = applied.activation().activationId() + 1;
         phase = new Phase.Activating(term, activationId);
         var timelineId = timelineIds.get();
         minProducerId = AllocateProducerIdsDecider.minProducerId(applied, timelineId);
-        // Metadata without a level belongs to a new cluster, which gets the highest one.
-        boolean hasTimelines =
-                !applied.features().containsKey(FeatureLevelSet.WEIR_VERSION)
-                        || applied.featureLevel() >= FeatureLevels.RECOVERY_LEVEL;
-        var batch =
-                MetadataBatch.activation(
-                        term,
-                        activationId,
-                        hasTimelines ? Optional.of(timelineId) : Optional.empty());
+        var batch = MetadataBatch.activation(term, activationId, Optional.of(timelineId));
         effects.add(new Propose(term, batch, MetadataBatchCodec.encode(batch)));
     }
 
@@ -325,8 +316,10 @@ public final class ActiveController {
                     backOffActivation(
                             term, "its activation record was skipped: " + reason, nowMs, effects);
             case Applied(var image, _) -> {
-                phase = new Phase.Active(term, new PendingProposals(image, settings));
+                var pending = new PendingProposals(image, settings);
+                phase = new Phase.Active(term, pending);
                 effects.add(new Activated(term, entry.batch().activationId()));
+                propose(BaselineMigration.records(image), List.of(), term, pending, effects);
                 unconfirmedLeaders.start(image);
                 reconciliation.onActivated();
                 balancer.start(nowMs);
@@ -357,9 +350,6 @@ public final class ActiveController {
                                                 new Reply(
                                                         reply.commandId(),
                                                         reply.outcome(entry.index()))));
-                if (pending.awaitsFirstTimeline() && pending.inFlightCount() == 0) {
-                    activate(term, effects);
-                }
                 decideWaiting(effects);
             }
             case Applied _ ->
@@ -561,7 +551,7 @@ public final class ActiveController {
             }
             case ControllerDecision.Accept(var records, var result) -> {
                 var batch = pending.nextBatch(records, received.command().requestedBy());
-                var encoded = encode(batch, received.command(), context.image());
+                var encoded = encode(batch, received.command());
                 if (encoded.length > MetadataBatch.MAX_BYTES) {
                     proposeInParts(received, records, result, term, pending, effects);
                 } else {
@@ -578,13 +568,11 @@ public final class ActiveController {
 
     /// Encodes the batch of a command. If it is too large and must be atomic, it is compressed,
     /// provided that this makes it fit.
-    private static byte[] encode(
-            MetadataBatch batch, ControllerCommand command, ClusterImage image) {
+    private static byte[] encode(MetadataBatch batch, ControllerCommand command) {
         var encoded = MetadataBatchCodec.encode(batch);
         if (encoded.length <= MetadataBatch.MAX_BYTES
                 || encoded.length > MetadataBatch.MAX_UNCOMPRESSED_BYTES
-                || DecisionSplitter.isDivisible(command)
-                || image.featureLevel() < FeatureLevels.GROWTH_LEVEL) {
+                || DecisionSplitter.isDivisible(command)) {
             return encoded;
         }
         var compressed = MetadataBatchCodec.compress(encoded);
@@ -606,16 +594,8 @@ public final class ActiveController {
             var rejection =
                     new CommandRejection(
                             Code.LIMIT_EXCEEDED,
-                            "the change needs %d metadata records, which exceed the %d KiB of a batch; create fewer partitions at a time, or change the configuration topic by topic%s"
-                                    .formatted(
-                                            records.size(),
-                                            MetadataBatch.MAX_BYTES >> 10,
-                                            FeatureGate.require(
-                                                            pending.image(),
-                                                            FeatureLevels.GROWTH_LEVEL,
-                                                            ". A larger change")
-                                                    .map(CommandRejection::message)
-                                                    .orElse("")));
+                            "the change needs %d metadata records, which exceed the %d KiB of a batch; create fewer partitions at a time, or change the configuration topic by topic"
+                                    .formatted(records.size(), MetadataBatch.MAX_BYTES >> 10));
             reply(id, new PendingProposals.DeferredReply.Reject(id, rejection), pending, effects);
             return;
         }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import static dev.weir.common.feature.FeatureLevels.GROUP_CONFIGS_LEVEL;
-
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigScope;
 import dev.weir.common.config.GroupConfigKeys;
@@ -82,11 +80,6 @@ final class AlterConfigsDecider {
             return ControllerDecision.reject(Code.INVALID_CONFIG, error.get());
         }
         var records = records(scope, command.changes(), context);
-        var unsupported =
-                FeatureGate.require(context.image(), GROUP_CONFIGS_LEVEL, "group configuration");
-        if (scope instanceof ConfigScope.Group && !records.isEmpty() && unsupported.isPresent()) {
-            return new ControllerDecision.Reject(unsupported.get());
-        }
         return ControllerDecision.accept(
                 command.validateOnly() ? List.of() : records, new CommandResult.Done());
     }
@@ -149,7 +142,7 @@ final class AlterConfigsDecider {
                     .validate(scope, key, value)
                     .or(
                             () ->
-                                    FeatureGate.requireForConfig(context.image(), key, value)
+                                    FeatureGate.requireForConfig(context.image(), key)
                                             .map(CommandRejection::message));
         }
         var isKnown =

@@ -40,8 +40,6 @@ final class CommandDispatcher {
                     RegisterBrokerDecider.currentRegistration(nodeId, context);
             case ControllerCommand.RegisterBroker register ->
                     RegisterBrokerDecider.decide(register, context);
-            case ControllerCommand.ReportReplicaLimit report ->
-                    RegisterBrokerDecider.addReplicaLimit(report, context);
             case ControllerCommand.UnregisterBroker(var nodeId) ->
                     UnregisterBrokerDecider.decide(nodeId, context);
             case ControllerCommand.StartShutdown start ->

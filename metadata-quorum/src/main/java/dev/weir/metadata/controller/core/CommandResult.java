@@ -33,10 +33,7 @@ public sealed interface CommandResult {
     /// @param registrationNumber the number of the registration, or 0 if the node is not registered
     /// @param failedDirectories the node's log directories that had an I/O error and have not been
     ///   restored
-    /// @param acceptsReplicaLimit whether the feature level lets a registration contain a limit on
-    ///   replicas, which the controller of an earlier version would reject
-    record CurrentRegistration(
-            long registrationNumber, List<UUID> failedDirectories, boolean acceptsReplicaLimit)
+    record CurrentRegistration(long registrationNumber, List<UUID> failedDirectories)
             implements CommandResult {
 
         public CurrentRegistration {

@@ -46,7 +46,6 @@ public sealed interface ControllerCommand {
                     AllocateProducerIds _,
                     ReportLogEnds _,
                     ReportFileConfigs _,
-                    ReportReplicaLimit _,
                     ReportFaultyReplicas _,
                     ReportVerifiedReplicas _,
                     DeleteRecords _,
@@ -144,7 +143,6 @@ public sealed interface ControllerCommand {
             case ReportLogEnds command -> Optional.of(command.nodeId());
             case ReportFaultyReplicas command -> Optional.of(command.nodeId());
             case ReportVerifiedReplicas command -> Optional.of(command.nodeId());
-            case ReportReplicaLimit command -> Optional.of(command.nodeId());
             case ReportFileConfigs command -> Optional.of(command.nodeId());
             case ReportFailedDirectory command -> Optional.of(command.nodeId());
             case CreateTopic _,
@@ -196,8 +194,7 @@ public sealed interface ControllerCommand {
     /// @param replicaAssignment the node ids of each partition's replicas, with the preferred
     ///   leader first; empty to let the controller place them. The counts must be empty or match
     ///   it.
-    /// @param owner pays for the topic's replicas. It must be [ResourceOwner#UNKNOWN] below feature
-    ///   level 6, because an older controller rejects the field
+    /// @param owner pays for the topic's replicas
     record CreateTopic(
             UUID topicId,
             String name,
@@ -429,7 +426,7 @@ public sealed interface ControllerCommand {
                     staleDirectories,
                     offlineDirectories,
                     tornJournalDirectories,
-                    current.acceptsReplicaLimit() ? maxReplicas : OptionalInt.empty());
+                    maxReplicas);
         }
     }
 
@@ -634,17 +631,6 @@ public sealed interface ControllerCommand {
         public static final int MAX_PARTITIONS = 4_000;
     }
 
-    /// Reports the limit on replicas of a broker whose registration has none. The result is
-    /// [CommandResult.Done].
-    ///
-    /// @param maxReplicas the number of replicas that fit the process's heap; at least 1
-    record ReportReplicaLimit(int nodeId, UUID incarnation, int maxReplicas)
-            implements ControllerCommand {
-        public ReportReplicaLimit {
-            ArgumentChecks.atLeast(1, maxReplicas, "maxReplicas");
-        }
-    }
-
     /// Reports an I/O error in one of the calling broker's log directories. The result is
     /// [CommandResult.Done].
     record ReportFailedDirectory(int nodeId, UUID incarnation, UUID directoryId)
@@ -701,8 +687,7 @@ public sealed interface ControllerCommand {
         START_DECOMMISSION,
 
         /// Like `START_DECOMMISSION`, but internal topics may have more replicas than brokers would
-        /// remain. The caller must remove those replicas, and may send this step only at
-        /// [dev.weir.common.feature.FeatureLevels#RECOVERY_LEVEL] or above.
+        /// remain. The caller must remove those replicas.
         START_SHRINK,
 
         /// Makes a broker that is leaving, but still registered, active again.
@@ -823,7 +808,11 @@ public sealed interface ControllerCommand {
         UNCLEAN,
         /// Elects nobody, but prepares a partition without a leader for the rebuild of the salvaged
         /// node's log: starts an unclean epoch, and makes that replica `recovering` if it is in the
-        /// ISR or ELR. Sent only from feature level 7.
-        BEFORE_SALVAGE
+        /// ISR or ELR.
+        BEFORE_SALVAGE,
+        /// Keeps the leader, and starts an unclean epoch, because a share group has found that the
+        /// log lacks committed records. Changes nothing while a replica is out of sync, because
+        /// that replica may have them.
+        RECORD_LOSS
     }
 }

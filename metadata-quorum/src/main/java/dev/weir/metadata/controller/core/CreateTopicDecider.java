@@ -2,8 +2,6 @@
 package dev.weir.metadata.controller.core;
 
 import dev.weir.common.config.ConfigScope;
-import dev.weir.common.feature.FeatureLevels;
-import dev.weir.common.limits.ResourceOwner;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.config.ManualPlacements;
 import dev.weir.metadata.config.TopicReplicationConfig;
@@ -99,7 +97,7 @@ final class CreateTopicDecider {
         if (aboveLimit.isPresent()) {
             return aboveLimit.get();
         }
-        var owner = owner(command, context);
+        var owner = command.owner();
         var states =
                 new ReplicaPlacer(context.image(), brokers)
                         .placeAll(
@@ -121,15 +119,9 @@ final class CreateTopicDecider {
                 .filter(_ -> isLimited(command));
     }
 
-    private static ResourceOwner owner(CreateTopic command, DecisionContext context) {
-        return context.image().featureLevel() >= FeatureLevels.CLIENT_ISOLATION_LEVEL
-                ? command.owner()
-                : ResourceOwner.UNKNOWN;
-    }
-
     private static ControllerDecision create(
             CreateTopic command, List<PartitionState> states, DecisionContext context) {
-        var owner = owner(command, context);
+        var owner = command.owner();
         var rejection =
                 ReplicaLimitValidator.validate(states, context)
                         .filter(_ -> isLimited(command))

@@ -2,13 +2,11 @@
 package dev.weir.metadata.controller.core;
 
 import dev.weir.common.feature.FeatureLevels;
-import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.controller.core.CommandRejection.Code;
 import dev.weir.metadata.controller.core.ControllerCommand.FinalizeUpgrade;
 import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataRecord;
 
-import java.util.ArrayList;
 import java.util.List;
 
 /// Handles the controller command that completes a rolling upgrade ([FinalizeUpgrade]). It raises
@@ -38,19 +36,8 @@ final class FinalizeUpgradeDecider {
         if (unsupported.isPresent()) {
             return new ControllerDecision.Reject(unsupported.get());
         }
-        if (image.featureLevel() < FeatureLevels.SCHEMA_REGISTRY_LEVEL
-                && level >= FeatureLevels.SCHEMA_REGISTRY_LEVEL
-                && image.topics().topic(TopicNameValidator.SCHEMAS_TOPIC).isPresent()) {
-            return ControllerDecision.reject(
-                    Code.UPGRADE_INCOMPLETE,
-                    "feature level %d reserves the name %s for the schema registry; copy that topic's records to another topic, and delete it"
-                            .formatted(
-                                    FeatureLevels.SCHEMA_REGISTRY_LEVEL,
-                                    TopicNameValidator.SCHEMAS_TOPIC));
-        }
-        var records = new ArrayList<MetadataRecord>();
-        records.add(new FeatureLevelSet(FeatureLevelSet.WEIR_VERSION, level));
-        records.addAll(MembershipDecider.onFeatureLevelRaised(image, level));
+        List<MetadataRecord> records =
+                List.of(new FeatureLevelSet(FeatureLevelSet.WEIR_VERSION, level));
         return ControllerDecision.accept(
                 command.validateOnly() ? List.of() : records, new CommandResult.Done());
     }

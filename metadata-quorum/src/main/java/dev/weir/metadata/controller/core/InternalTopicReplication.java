@@ -3,7 +3,6 @@ package dev.weir.metadata.controller.core;
 
 import static dev.weir.metadata.config.TopicReplicationConfig.INTERNAL_REPLICATION_FACTOR;
 
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
@@ -35,9 +34,6 @@ final class InternalTopicReplication {
     static List<MetadataRecord> nextBatch(DecisionContext context) {
         var image = context.image();
         var active = context.usableBrokers().stream().filter(DecisionContext::isActive).toList();
-        if (image.featureLevel() < FeatureLevels.REASSIGNMENT_LEVEL) {
-            return List.of();
-        }
         var shrunk = shrinkAuditTopic(image);
         if (!shrunk.isEmpty() || active.size() < INTERNAL_REPLICATION_FACTOR) {
             return shrunk;

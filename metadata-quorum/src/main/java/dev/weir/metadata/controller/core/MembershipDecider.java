@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.controller.core.CommandRejection.Code;
 import dev.weir.metadata.controller.core.ControllerCommand.ChangeMembership;
@@ -19,7 +18,7 @@ import java.util.Optional;
 
 /// The controller logic that changes a broker's membership state ([BrokerMembership]), such as
 /// joining, active or decommissioned. A change is either requested with a [ChangeMembership]
-/// command, or caused by a broker's registration or a cluster upgrade.
+/// command, or caused by a broker's registration.
 final class MembershipDecider {
 
     private static final ControllerDecision UNCHANGED =
@@ -30,11 +29,6 @@ final class MembershipDecider {
     static ControllerDecision decide(ChangeMembership command, DecisionContext context) {
         var image = context.image();
         int nodeId = command.nodeId();
-        var unsupported =
-                FeatureGate.require(image, FeatureLevels.REASSIGNMENT_LEVEL, "decommissioning");
-        if (unsupported.isPresent()) {
-            return new ControllerDecision.Reject(unsupported.get());
-        }
         var current = image.brokers().membership(nodeId);
         if (image.brokers().broker(nodeId).isEmpty()) {
             var isRepeated =
@@ -170,8 +164,7 @@ final class MembershipDecider {
                 image.brokers().membership(broker.nodeId()) == BrokerMembership.DECOMMISSIONED;
         var isNew =
                 image.brokers().broker(broker.nodeId()).isEmpty()
-                        && image.topics().partitionCount() > 0
-                        && image.featureLevel() >= FeatureLevels.REASSIGNMENT_LEVEL;
+                        && image.topics().partitionCount() > 0;
         return isReplacement || isNew
                 ? List.of(BrokerMembershipChanged.of(broker, BrokerMembership.JOINING))
                 : List.of();
@@ -186,25 +179,5 @@ final class MembershipDecider {
             case DECOMMISSIONING ->
                     List.of(BrokerMembershipChanged.of(broker, BrokerMembership.DECOMMISSIONED));
         };
-    }
-
-    /// Marks the empty brokers as joining when reassignment becomes available, because they could
-    /// not be filled before.
-    static List<MetadataRecord> onFeatureLevelRaised(ClusterImage image, int level) {
-        if (image.featureLevel() >= FeatureLevels.REASSIGNMENT_LEVEL
-                || level < FeatureLevels.REASSIGNMENT_LEVEL
-                || image.topics().partitionCount() == 0) {
-            return List.of();
-        }
-        return image.brokers().all().stream()
-                .filter(
-                        broker ->
-                                UnregisterBrokerDecider.assignedPartitions(broker.nodeId(), image)
-                                        == 0)
-                .<MetadataRecord>map(
-                        broker ->
-                                BrokerMembershipChanged.of(
-                                        broker.registration(), BrokerMembership.JOINING))
-                .toList();
     }
 }

@@ -2,7 +2,6 @@
 package dev.weir.metadata.controller.core;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.record.PartitionState;
 
 import java.util.List;
@@ -46,9 +45,7 @@ final class PartitionLeaderElector {
             TopicIdPartition id, PartitionState partition, DecisionContext context) {
         var before = withReportedTornTails(id, partition, context);
         var next = elect(id, before, context);
-        return next.leader().isPresent()
-                        && mayHaveRestarted(before, next.leader().getAsInt())
-                        && context.image().featureLevel() >= FeatureLevels.RECOVERY_LEVEL
+        return next.leader().isPresent() && mayHaveRestarted(before, next.leader().getAsInt())
                 ? PartitionTransitions.markEpochReopened(next)
                 : next;
     }

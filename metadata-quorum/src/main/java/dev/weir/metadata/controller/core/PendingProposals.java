@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataChangeAuthor;
@@ -89,17 +88,9 @@ final class PendingProposals {
         return inFlight.size();
     }
 
-    /// Returns whether this activation has raised the feature level to one with timelines. Only an
-    /// activation starts a timeline, so this one must be replaced once its proposals are applied.
-    boolean awaitsFirstTimeline() {
-        return image.activation().timelines().formationId().isEmpty()
-                && image.featureLevel() >= FeatureLevels.RECOVERY_LEVEL;
-    }
-
     /// Returns whether another batch of the maximum size may be proposed now.
     boolean hasCapacity() {
-        return !awaitsFirstTimeline()
-                && inFlight.size() < settings.maxInFlightBatches()
+        return inFlight.size() < settings.maxInFlightBatches()
                 && inFlightBytes + MetadataBatch.MAX_BYTES <= settings.maxInFlightBytes();
     }
 

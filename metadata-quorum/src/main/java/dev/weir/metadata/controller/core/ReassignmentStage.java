@@ -2,7 +2,6 @@
 package dev.weir.metadata.controller.core;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.config.TopicReplicationConfig;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionState;
@@ -38,7 +37,7 @@ public sealed interface ReassignmentStage {
 
     /// The target is a single one of the original replicas. Nothing is copied, so nothing would
     /// detect corruption. That replica therefore verifies its records while the others can still
-    /// repair it. Needs feature level 7.
+    /// repair it.
     record Verifying(int nodeId) implements ReassignmentStage {}
 
     /// The reassignment can complete.
@@ -106,9 +105,7 @@ public sealed interface ReassignmentStage {
         }
         boolean keepsOneOfSeveral =
                 target.size() == 1 && original.size() > 1 && original.containsAll(target);
-        return keepsOneOfSeveral && image.featureLevel() >= FeatureLevels.RECOVERY_LEVEL
-                ? new Verifying(target.getFirst())
-                : new Ready();
+        return keepsOneOfSeveral ? new Verifying(target.getFirst()) : new Ready();
     }
 
     /// The target must satisfy its own `min.insync.replicas`. It must also not give up an in-sync

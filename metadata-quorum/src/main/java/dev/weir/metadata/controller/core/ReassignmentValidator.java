@@ -2,7 +2,6 @@
 package dev.weir.metadata.controller.core;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.config.TopicReplicationConfig;
 import dev.weir.metadata.controller.core.CommandRejection.Code;
@@ -49,12 +48,6 @@ public final class ReassignmentValidator {
                     .flatMap(
                             problem ->
                                     rejection(Code.INVALID_REPLICA_ASSIGNMENT, prefix + problem));
-        }
-        var unsupported =
-                FeatureGate.require(
-                        image, FeatureLevels.REASSIGNMENT_LEVEL, "partition reassignment");
-        if (unsupported.isPresent()) {
-            return unsupported;
         }
         var prefix = "cannot reassign " + partition + ": ";
         return findReplicaProblem(image.brokers(), target, state.replicas())

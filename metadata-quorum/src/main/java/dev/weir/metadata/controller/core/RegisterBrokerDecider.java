@@ -2,7 +2,6 @@
 package dev.weir.metadata.controller.core;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.config.TopicReplicationConfig;
 import dev.weir.metadata.controller.core.CommandRejection.Code;
 import dev.weir.metadata.controller.core.ControllerCommand.RegisterBroker;
@@ -12,11 +11,9 @@ import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.DirectoryFailed;
 import dev.weir.metadata.record.DirectoryRestored;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionState;
-import dev.weir.metadata.record.ReplicaLimitReported;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -56,37 +53,7 @@ final class RegisterBrokerDecider {
                         .flatMap(broker -> broker.failedDirectories().stream())
                         .toList();
         return ControllerDecision.accept(
-                new CommandResult.CurrentRegistration(
-                        registrationNumber(nodeId, context), failed, acceptsReplicaLimit(context)));
-    }
-
-    /// Handles [ControllerCommand.ReportReplicaLimit].
-    static ControllerDecision addReplicaLimit(
-            ControllerCommand.ReportReplicaLimit report, DecisionContext context) {
-        if (!acceptsReplicaLimit(context)) {
-            return ControllerDecision.reject(
-                    Code.UNSUPPORTED_VERSION,
-                    "a limit on replicas needs feature level " + FeatureLevels.GROWTH_LEVEL);
-        }
-        int nodeId = report.nodeId();
-        var stale = IncarnationValidator.validate(nodeId, report.incarnation(), context);
-        if (stale.isPresent()) {
-            return stale.get();
-        }
-        if (context.topicLimits().reportedBy(nodeId).isPresent()) {
-            return ControllerDecision.accept(new CommandResult.Done());
-        }
-        var reported =
-                new ReplicaLimitReported(
-                        nodeId, registrationNumber(nodeId, context), report.maxReplicas());
-        return ControllerDecision.accept(List.of(reported), new CommandResult.Done());
-    }
-
-    /// Commands that have waited for a new cluster's first controller are decided just before it
-    /// sets the highest feature level.
-    private static boolean acceptsReplicaLimit(DecisionContext context) {
-        return !context.image().features().containsKey(FeatureLevelSet.WEIR_VERSION)
-                || context.image().featureLevel() >= FeatureLevels.GROWTH_LEVEL;
+                new CommandResult.CurrentRegistration(registrationNumber(nodeId, context), failed));
     }
 
     /// Returns whether the command is a retry or is stale, so that [#decide] would not register a
@@ -156,7 +123,7 @@ final class RegisterBrokerDecider {
                         command.directories(),
                         command.weirVersionMin(),
                         command.weirVersionMax(),
-                        acceptsReplicaLimit(context) ? command.maxReplicas() : OptionalInt.empty());
+                        command.maxReplicas());
         records.add(new BrokerRegistered(registration));
         records.addAll(MembershipDecider.onRegistered(registration, context.image()));
         records.addAll(directoryChanges(command, context));
@@ -198,8 +165,7 @@ final class RegisterBrokerDecider {
             } else if (command.staleDirectories().contains(directory) && hasOtherMember(state)) {
                 next = PartitionTransitions.markRecovering(next, nodeId);
             } else if (command.tornJournalDirectories().contains(directory)
-                    && state.mustRecordTornTail(nodeId)
-                    && registered.image().featureLevel() >= FeatureLevels.RECOVERY_LEVEL) {
+                    && state.mustRecordTornTail(nodeId)) {
                 next = PartitionTransitions.markTornTail(next, nodeId);
             } else if (state.isr().size() + state.elr().size() > 1) {
                 next = PartitionTransitions.moveToElr(next, nodeId);

@@ -29,6 +29,6 @@ public enum ReplicaFault {
     REFILLING,
 
     /// The log ends in invalid bytes, and stays closed until the partition's state records that.
-    /// The replica is treated as unavailable. Reported only from feature level 7.
+    /// The replica is treated as unavailable.
     TORN_TAIL
 }

@@ -19,9 +19,6 @@ import java.util.TreeMap;
 /// heap, keeps its replicas and does not prevent new ones on other nodes.
 final class ReplicaLimitValidator {
 
-    private static final String UPGRADE_REMEDY =
-            "; a node's limit follows its heap only after 'weir cluster upgrade --finalize'";
-
     private ReplicaLimitValidator() {}
 
     /// Returns a rejection if no placement of the new partitions can fit. Call it before placing
@@ -39,8 +36,8 @@ final class ReplicaLimitValidator {
         long free = nodes.stream().mapToLong(node -> freeOn(node, context)).sum();
         if (added > free) {
             return reject(
-                    "the new partitions need %d replicas, but the nodes have memory for only %d more; increase WEIR_HEAP, add nodes, or delete unused topics%s"
-                            .formatted(added, free, upgradeRemedy(nodes, context)));
+                    "the new partitions need %d replicas, but the nodes have memory for only %d more; increase WEIR_HEAP, add nodes, or delete unused topics"
+                            .formatted(added, free));
         }
         return validateCluster(
                 partitions * TopicLimits.clusterReplicas(replicationFactor), context);
@@ -95,12 +92,11 @@ final class ReplicaLimitValidator {
             long growth = entry.getValue();
             if (growth > 0 && replicas(context).of(node) + growth > limits.replicasOfNode(node)) {
                 return reject(
-                        "node %d would host %d replicas, but has memory for %d; increase its WEIR_HEAP, use other nodes, or delete unused topics%s"
+                        "node %d would host %d replicas, but has memory for %d; increase its WEIR_HEAP, use other nodes, or delete unused topics"
                                 .formatted(
                                         node,
                                         replicas(context).of(node) + growth,
-                                        limits.replicasOfNode(node),
-                                        upgradeRemedy(List.of(node), context)));
+                                        limits.replicasOfNode(node)));
             }
         }
         return Optional.empty();
@@ -114,20 +110,8 @@ final class ReplicaLimitValidator {
             return Optional.empty();
         }
         return reject(
-                "the cluster would have %d replicas, counting at least three for each partition, but its smallest node has memory for the metadata of %d; increase WEIR_HEAP on the node that 'weir cluster limits' shows for cluster-replicas, or delete unused topics%s"
-                        .formatted(
-                                total,
-                                limit,
-                                upgradeRemedy(
-                                        List.copyOf(context.image().brokers().byId().keySet()),
-                                        context)));
-    }
-
-    private static String upgradeRemedy(List<Integer> nodes, DecisionContext context) {
-        var limits = context.topicLimits();
-        return nodes.stream().anyMatch(node -> limits.reportedBy(node).isEmpty())
-                ? UPGRADE_REMEDY
-                : "";
+                "the cluster would have %d replicas, counting at least three for each partition, but its smallest node has memory for the metadata of %d; increase WEIR_HEAP on the node that 'weir cluster limits' shows for cluster-replicas, or delete unused topics"
+                        .formatted(total, limit));
     }
 
     private static Counts<Integer> replicas(DecisionContext context) {

@@ -56,9 +56,8 @@ final class RequestedElection {
                 && command.partitions().stream().anyMatch(id -> awaitsLogEnds(id, context))) {
             return ControllerDecision.reject(
                     Code.BUSY,
-                    "the replicas have not reported the ends of their logs yet; retry the election."
-                            + " Nodes of an earlier version do not report them, so upgrade or stop"
-                            + " those first");
+                    "the replicas have not reported the ends of their logs yet; retry the"
+                            + " election");
         }
         return ControllerDecision.accept(records, new CommandResult.LeadersElected(changed));
     }
@@ -88,8 +87,7 @@ final class RequestedElection {
     }
 
     /// Elects the salvaged replica. If it is still reported as lost, it leads as soon as that
-    /// report is withdrawn. Below feature level 7, it may have been elected cleanly as soon as its
-    /// log was open, and the loss is recorded now.
+    /// report is withdrawn. If it leads already, after a clean election, the loss is recorded now.
     private static Optional<PartitionState> salvaged(PartitionState state, int node) {
         if (state.isLedBy(node) && state.uncleanEpoch() < state.leaderEpoch()) {
             return Optional.of(PartitionTransitions.withUncleanLeader(state, state.leader()));
@@ -113,7 +111,16 @@ final class RequestedElection {
                             : unclean(id, state, context);
             case BEFORE_SALVAGE ->
                     node.isPresent() ? beforeSalvage(state, node.getAsInt()) : Optional.empty();
+            case RECORD_LOSS -> recordLoss(state);
         };
+    }
+
+    private static Optional<PartitionState> recordLoss(PartitionState state) {
+        return state.leader().isPresent()
+                        && state.uncleanEpoch() < state.leaderEpoch()
+                        && state.isr().size() == state.replicas().size()
+                ? Optional.of(PartitionTransitions.withUncleanLeader(state, state.leader()))
+                : Optional.empty();
     }
 
     /// Returns the state with the preferred replica as leader, or empty if it already leads or

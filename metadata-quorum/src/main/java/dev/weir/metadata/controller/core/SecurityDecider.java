@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.security.Acl;
 import dev.weir.common.security.AclFilter;
 import dev.weir.common.security.AclFilterIndex;
@@ -44,12 +43,6 @@ final class SecurityDecider {
     }
 
     static ControllerDecision decide(SecurityCommand command, ClusterImage image) {
-        var tooLow =
-                FeatureGate.require(
-                        image, FeatureLevels.SECURITY_LEVEL, "changing users, ACLs or quotas");
-        if (tooLow.isPresent()) {
-            return new ControllerDecision.Reject(tooLow.get());
-        }
         var decider = new SecurityDecider(image.security());
         return switch (command) {
             case SecurityCommand.AlterUsers(var changes) ->
@@ -58,24 +51,13 @@ final class SecurityDecider {
                     decider.each(
                             users,
                             SecurityCommand.MAX_ITEMS,
-                            user -> isBlocked ? decider.block(user, image) : decider.unblock(user),
+                            user -> isBlocked ? decider.block(user) : decider.unblock(user),
                             false);
             case SecurityCommand.CreateAcls(var acls) ->
-                    decider.each(
-                            acls,
-                            SecurityCommand.MAX_ACLS,
-                            acl ->
-                                    FeatureGate.requireForAcl(image, acl.operation())
-                                            .or(() -> decider.createAcl(acl)),
-                            false);
+                    decider.each(acls, SecurityCommand.MAX_ACLS, decider::createAcl, false);
             case SecurityCommand.AlterQuotas(var changes, var validateOnly) ->
                     decider.each(
-                            changes,
-                            SecurityCommand.MAX_ITEMS,
-                            change ->
-                                    FeatureGate.requireForQuota(image, change)
-                                            .or(() -> decider.alterQuota(change)),
-                            validateOnly);
+                            changes, SecurityCommand.MAX_ITEMS, decider::alterQuota, validateOnly);
             case SecurityCommand.DeleteAcls(var filters) -> decider.deleteAcls(filters);
         };
     }
@@ -151,13 +133,12 @@ final class SecurityDecider {
                 : Optional.empty();
     }
 
-    private Optional<CommandRejection> block(String user, ClusterImage image) {
+    private Optional<CommandRejection> block(String user) {
         if (security.blockedUsers().contains(user)) {
             return Optional.empty();
         }
         var rejection =
-                FeatureGate.requireForBlocks(image)
-                        .or(() -> invalid(SecurityValidator.userName(user)))
+                invalid(SecurityValidator.userName(user))
                         .or(() -> checkCapacity(security.blockedUsers().size(), "blocked users"));
         if (rejection.isEmpty()) {
             write(new SecurityRecord.UserBlocked(user));

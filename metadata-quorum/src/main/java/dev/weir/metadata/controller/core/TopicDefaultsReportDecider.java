@@ -58,7 +58,7 @@ final class TopicDefaultsReportDecider {
                 AlterConfigsDecider.records(CLUSTER, changes, context), new CommandResult.Done());
     }
 
-    /// Nodes of an earlier version would apply a value outside the effective range as it is.
+    /// Returns the value that takes effect, so that values from different files can be compared.
     private static String clamp(ConfigKey key, String value) {
         return ConfigKeys.isClamped(key.name(), value)
                 ? Long.toString(ConfigKeys.effectiveValue(key, Long.parseLong(value)))

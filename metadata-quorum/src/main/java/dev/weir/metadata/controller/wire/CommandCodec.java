@@ -45,7 +45,6 @@ import dev.weir.metadata.v1.ReportFailedDirectory;
 import dev.weir.metadata.v1.ReportFaultyReplicas;
 import dev.weir.metadata.v1.ReportIncompleteLeader;
 import dev.weir.metadata.v1.ReportLogEnds;
-import dev.weir.metadata.v1.ReportReplicaLimit;
 import dev.weir.metadata.v1.ReportVerifiedReplicas;
 
 import java.util.List;
@@ -130,11 +129,6 @@ public final class CommandCodec {
                                     .addAllPartitions(proto(partitions))
                                     .setKind(kind.name())
                                     .setSalvagedNodeId(salvagedNode.orElse(0)));
-            case ControllerCommand.ReportReplicaLimit(var node, var process, var limit) ->
-                    message.setReportReplicaLimit(
-                            ReportReplicaLimit.newBuilder()
-                                    .setBroker(process(node, process))
-                                    .setMaxReplicas(limit));
             case ControllerCommand.ReportFileConfigs c ->
                     message.setReportFileConfigs(TopicCommandCodec.fileConfigs(c));
             case ControllerCommand.DeleteRecords c -> message.setDeleteRecords(deletion(c));
@@ -207,10 +201,7 @@ public final class CommandCodec {
                                     : OptionalInt.of(
                                             node(message.getElectLeaders().getSalvagedNodeId())));
             case REPORT_REPLICA_LIMIT ->
-                    new ControllerCommand.ReportReplicaLimit(
-                            nodeId(message.getReportReplicaLimit().getBroker()),
-                            incarnation(message.getReportReplicaLimit().getBroker()),
-                            message.getReportReplicaLimit().getMaxReplicas());
+                    throw new IllegalArgumentException("the command is obsolete");
             case REPORT_FILE_CONFIGS ->
                     TopicCommandCodec.fileConfigs(message.getReportFileConfigs());
             case DELETE_RECORDS -> deletion(message.getDeleteRecords());

@@ -148,9 +148,10 @@ public final class CommandOutcomeCodec {
                             DeleteTopicResult.newBuilder()
                                     .setTopicId(bytes(topicId))
                                     .setName(name));
-            case CommandResult.CurrentRegistration(var number, var failed, var acceptsLimit) ->
+            case CommandResult.CurrentRegistration(var number, var failed) ->
                     message.setCurrentRegistration(number)
-                            .setAcceptsReplicaLimit(acceptsLimit)
+                            // Without it, a broker of release 0.1.0 omits its limit.
+                            .setAcceptsReplicaLimit(true)
                             .addAllFailedDirectoryIds(
                                     failed.stream().map(id -> bytes(id)).toList());
             case CommandResult.Registered(var number) -> message.setRegistered(number);
@@ -208,8 +209,7 @@ public final class CommandOutcomeCodec {
                             message.getCurrentRegistration(),
                             message.getFailedDirectoryIdsList().stream()
                                     .map(MetadataProtoConverter::id)
-                                    .toList(),
-                            message.getAcceptsReplicaLimit());
+                                    .toList());
             case REGISTERED -> new CommandResult.Registered(message.getRegistered());
             case SHUTDOWN_PROGRESS ->
                     new CommandResult.ShutdownProgress(message.getShutdownProgress());

@@ -6,7 +6,6 @@ import static dev.weir.metadata.controller.core.ControllerFixtures.accepted;
 import static dev.weir.metadata.controller.core.ControllerFixtures.allLive;
 import static dev.weir.metadata.controller.core.ControllerFixtures.p0;
 import static dev.weir.metadata.controller.core.ControllerFixtures.partition;
-import static dev.weir.metadata.controller.core.ControllerFixtures.rejectionCode;
 import static dev.weir.metadata.controller.core.ControllerFixtures.withPartition;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -91,11 +90,5 @@ class AcknowledgeLossDeciderTest {
 
         assertThat(RecoveryAcknowledgement.pendingEpoch(acknowledged)).isEmpty();
         assertThat(RecoveryAcknowledgement.pendingEpoch(apply(again, ofRecovery(1)))).hasValue(2);
-    }
-
-    @Test
-    void rejectsAcknowledgementBelowTheFeatureLevel() {
-        assertThat(rejectionCode(AcknowledgeLossDecider.decide(ofPartition(1), ClusterImage.EMPTY)))
-                .isEqualTo(CommandRejection.Code.FEATURE_LEVEL_TOO_LOW);
     }
 }

@@ -11,10 +11,8 @@ import dev.weir.common.Endpoint;
 import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.controller.core.CommandOutcome.Committed;
 import dev.weir.metadata.controller.core.ControllerCommand.RegisterBroker;
-import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerUnfenced;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
@@ -102,23 +100,6 @@ class LargeDecisionTest {
         log.commit();
         assertThat(log.reply(command)).containsInstanceOf(Committed.class);
         assertThat(log.image.topics().topic("wide").orElseThrow().partitions()).hasSize(2_000);
-    }
-
-    @Test
-    void topicThatExceedsABatchIsRejectedWhileSomeNodesMayNotDecompress() {
-        log.image =
-                ClusterImage.EMPTY.with(
-                        List.of(
-                                new FeatureLevelSet(
-                                        FeatureLevelSet.WEIR_VERSION,
-                                        FeatureLevels.GROWTH_LEVEL - 1)));
-        start(20, 1);
-
-        long command = log.submit(ControllerFixtures.createTopic("wide", 2_000, 19));
-
-        assertThat(log.proposed).isEmpty();
-        assertThat(log.reply(command).orElseThrow().toString())
-                .contains("fewer partitions", "needs feature level 9");
     }
 
     private void start(int replicationFactor) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import static dev.weir.common.feature.FeatureLevels.RECOVERY_LEVEL;
 import static dev.weir.metadata.controller.core.ControllerFixtures.P0;
 import static dev.weir.metadata.controller.core.ControllerFixtures.accepted;
 import static dev.weir.metadata.controller.core.ControllerFixtures.incarnation;
@@ -15,16 +14,10 @@ import dev.weir.metadata.controller.core.ControllerCommand.ElectLeaders;
 import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
 import dev.weir.metadata.controller.core.ControllerCommand.LogEnd;
 import dev.weir.metadata.controller.core.ControllerCommand.ReportFaultyReplicas;
-import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.record.BrokerRegistered;
-import dev.weir.metadata.record.BrokerUnfenced;
-import dev.weir.metadata.record.FeatureLevelSet;
-import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionState;
 
 import org.junit.jupiter.api.Test;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
@@ -106,14 +99,8 @@ class LogComparisonTest {
         assertThat(state.toBuilder().tornTails(List.of()).build().mustRecordTornTail(1)).isTrue();
     }
 
-    private static int reopenedEpoch(int level, PartitionState state, Integer... connected) {
-        var records = new ArrayList<MetadataRecord>();
-        records.add(new FeatureLevelSet(FeatureLevelSet.WEIR_VERSION, level));
-        for (var broker : ControllerFixtures.live(3).brokers().all()) {
-            records.add(new BrokerRegistered(broker.registration()));
-            records.add(new BrokerUnfenced(broker.nodeId(), broker.nodeId()));
-        }
-        var image = ControllerFixtures.withPartition(ClusterImage.EMPTY.with(records), state);
+    private static int reopenedEpoch(PartitionState state, Integer... connected) {
+        var image = ControllerFixtures.withPartition(ControllerFixtures.live(3), state);
         var context = ControllerFixtures.context(image, connected);
         var next = PartitionLeaderElector.reconcile(P0, state, context).orElseThrow();
         assertThat(next.leader()).isPresent();
@@ -125,18 +112,17 @@ class LogComparisonTest {
     void electionOfAReplicaThatMayHaveRestartedIsRecorded() {
         var fromElr = partition(3, List.of(2), List.of(1), List.of(), OptionalInt.empty());
 
-        assertThat(reopenedEpoch(RECOVERY_LEVEL, fromElr, 1)).isEqualTo(6);
-        assertThat(reopenedEpoch(RECOVERY_LEVEL, offline(List.of(), List.of(1)), 1)).isEqualTo(6);
-        assertThat(reopenedEpoch(RECOVERY_LEVEL, offline(List.of(1), List.of()), 1)).isEqualTo(6);
-        assertThat(reopenedEpoch(RECOVERY_LEVEL - 1, fromElr, 1)).isZero();
+        assertThat(reopenedEpoch(fromElr, 1)).isEqualTo(6);
+        assertThat(reopenedEpoch(offline(List.of(), List.of(1)), 1)).isEqualTo(6);
+        assertThat(reopenedEpoch(offline(List.of(1), List.of()), 1)).isEqualTo(6);
     }
 
     @Test
     void electionOfAMemberThatKeptRunningIsNotRecorded() {
         var lastInIsr = partition(3, List.of(2), List.of(1), List.of(), OptionalInt.empty());
 
-        assertThat(reopenedEpoch(RECOVERY_LEVEL, lastInIsr, 1, 2)).isZero();
-        assertThat(reopenedEpoch(RECOVERY_LEVEL, offline(List.of(2, 3), List.of()), 2)).isZero();
+        assertThat(reopenedEpoch(lastInIsr, 1, 2)).isZero();
+        assertThat(reopenedEpoch(offline(List.of(2, 3), List.of()), 2)).isZero();
     }
 
     @Test

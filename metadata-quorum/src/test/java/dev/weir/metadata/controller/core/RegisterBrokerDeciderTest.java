@@ -67,7 +67,7 @@ class RegisterBrokerDeciderTest {
         log.commitAll();
 
         var reply = (CommandOutcome.Committed) log.reply(query).orElseThrow();
-        assertThat(reply.result()).isEqualTo(new CurrentRegistration(0, List.of(), true));
+        assertThat(reply.result()).isEqualTo(new CurrentRegistration(0, List.of()));
     }
 
     @Test
@@ -77,9 +77,9 @@ class RegisterBrokerDeciderTest {
 
         // When, Then
         assertThat(accepted(RegisterBrokerDecider.currentRegistration(2, context)).result())
-                .isEqualTo(new CurrentRegistration(2, List.of(), true));
+                .isEqualTo(new CurrentRegistration(2, List.of()));
         assertThat(accepted(RegisterBrokerDecider.currentRegistration(9, context)).result())
-                .isEqualTo(new CurrentRegistration(0, List.of(), true));
+                .isEqualTo(new CurrentRegistration(0, List.of()));
         assertThat(decide(register(2, NEXT, 2, true, directory(2)), context).result())
                 .isEqualTo(new Registered(4));
         assertThat(

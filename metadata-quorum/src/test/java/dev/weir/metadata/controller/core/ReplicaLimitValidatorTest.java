@@ -4,7 +4,6 @@ package dev.weir.metadata.controller.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.metadata.controller.core.ControllerCommand.AlterTopic;
 import dev.weir.metadata.controller.core.ControllerCommand.CreateTopic;
@@ -12,7 +11,6 @@ import dev.weir.metadata.controller.core.ControllerCommand.RegisterBroker;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicLimits;
 import dev.weir.metadata.record.BrokerUnfenced;
-import dev.weir.metadata.record.FeatureLevelSet;
 
 import org.junit.jupiter.api.Test;
 
@@ -153,36 +151,7 @@ class ReplicaLimitValidatorTest {
     void nodesWithUnknownHeapsLimitTheCluster() {
         image = ControllerFixtures.live(5);
 
-        assertThat(create("orders", 40_001, 1)).contains("the metadata of 120000;", "--finalize");
-    }
-
-    @Test
-    void limitIsStoredOnlyAfterTheUpgradeAndWithoutARestart() {
-        image =
-                ClusterImage.EMPTY.with(
-                        List.of(
-                                new FeatureLevelSet(
-                                        FeatureLevelSet.WEIR_VERSION,
-                                        FeatureLevels.GROWTH_LEVEL - 1)));
-
-        assertThat(registration(1, 40_000).replacing(current(1), List.of()).maxReplicas())
-                .isEmpty();
-        assertThat(decide(registration(1, 40_000))).isEmpty();
-        image = image.with(List.of(new BrokerUnfenced(1, 1)));
-        assertThat(create("orders", 10_001, 1)).contains("only 10000", "--finalize");
-        var report = new ControllerCommand.ReportReplicaLimit(1, new UUID(1, 40_000), 40_000);
-        assertThat(decide(report)).contains("feature level 9");
-
-        image =
-                image.with(
-                        List.of(
-                                new FeatureLevelSet(
-                                        FeatureLevelSet.WEIR_VERSION, FeatureLevels.GROWTH_LEVEL)));
-        assertThat(decide(new ControllerCommand.ReportReplicaLimit(1, new UUID(7, 7), 5)))
-                .contains("stale incarnation");
-        assertThat(decide(report)).isEmpty();
-        assertThat(image.brokers().broker(1).orElseThrow().isFenced()).isFalse();
-        assertThat(create("orders", 40_001, 1)).contains("only 40000");
+        assertThat(create("orders", 40_001, 1)).contains("the metadata of 120000;");
     }
 
     private void startNodes(int... limits) {

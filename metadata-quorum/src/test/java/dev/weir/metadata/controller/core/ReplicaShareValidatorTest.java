@@ -6,12 +6,8 @@ import static dev.weir.metadata.controller.core.ControllerFixtures.allLive;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.record.BrokerRegistered;
-import dev.weir.metadata.record.BrokerUnfenced;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.metadata.record.MetadataChangeAuthor.Kind;
 
@@ -128,24 +124,6 @@ class ReplicaShareValidatorTest {
                         new ControllerCommand.AlterReassignments(
                                 new TreeMap<>(Map.of(id, target)), false),
                         new MetadataChangeAuthor("ops", "", "grpc", author)));
-    }
-
-    @Test
-    void recordsNoOwnerThatAnOlderNodeCouldNotRead() {
-        image =
-                ClusterImage.EMPTY.with(
-                        List.of(
-                                new FeatureLevelSet(
-                                        FeatureLevelSet.WEIR_VERSION,
-                                        FeatureLevels.CLIENT_ISOLATION_LEVEL - 1),
-                                new BrokerRegistered(
-                                        ControllerFixtures.registration(1, 1, Optional.empty())),
-                                new BrokerUnfenced(1, 1)));
-
-        assertThat(create(ANNA, "anna", 1, 1)).isEmpty();
-
-        assertThat(image.topics().topic("anna").orElseThrow().owner())
-                .isEqualTo(ResourceOwner.UNKNOWN);
     }
 
     private Optional<CommandRejection> create(

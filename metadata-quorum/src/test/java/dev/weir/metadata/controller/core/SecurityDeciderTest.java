@@ -3,7 +3,6 @@ package dev.weir.metadata.controller.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.security.Acl;
 import dev.weir.common.security.AclFilter;
 import dev.weir.common.security.AclOperation;
@@ -21,7 +20,6 @@ import dev.weir.metadata.codec.MetadataBatchCodec;
 import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.SecurityImage;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.metadata.record.MetadataRecord;
@@ -44,13 +42,8 @@ class SecurityDeciderTest {
     private static final QuotaEntity ALICE =
             new QuotaEntity(new QuotaEntity.Named("alice"), QuotaEntity.ABSENT);
 
-    private ClusterImage image = atLevel(FeatureLevels.SECURITY_LEVEL);
+    private ClusterImage image = ClusterImage.EMPTY;
     private List<MetadataRecord> records = List.of();
-
-    private static ClusterImage atLevel(int level) {
-        return ClusterImage.EMPTY.with(
-                List.of(new FeatureLevelSet(FeatureLevelSet.WEIR_VERSION, level)));
-    }
 
     private static Acl acl(
             AclResourceType type,
@@ -132,25 +125,6 @@ class SecurityDeciderTest {
     }
 
     @Test
-    void grantNeedsFeatureLevel6() {
-        var grant =
-                new Acl(
-                        AclResourceType.TOPIC,
-                        AclPatternType.PREFIXED,
-                        "team-",
-                        "User:alice",
-                        "*",
-                        AclOperation.GRANT,
-                        AclPermission.ALLOW);
-        var command = new SecurityCommand.CreateAcls(List.of(grant));
-
-        assertThat(outcomes(command).getFirst()).contains("feature level 6");
-        image = atLevel(FeatureLevels.CLIENT_ISOLATION_LEVEL);
-        var _ = outcomes(command);
-        assertThat(image.security().acls()).containsExactly(grant);
-    }
-
-    @Test
     void changeThatDependsOnAReplacedPasswordIsRejected() {
         var algorithm = ScramAlgorithm.SHA_256;
         var first = user("alice", UserChange.Kind.CREATE, 1, algorithm);
@@ -165,17 +139,6 @@ class SecurityDeciderTest {
                         UserChange.saltOf(first.set().firstEntry().getValue()));
 
         assertThat(outcome(late)).contains("has just been changed");
-    }
-
-    @Test
-    void rejectsChangesBelowFeatureLevel4() {
-        var decision =
-                SecurityDecider.decide(
-                        new SecurityCommand.CreateAcls(List.of(topic("t", AclPermission.ALLOW))),
-                        atLevel(3));
-
-        assertThat(ControllerFixtures.rejectionCode(decision))
-                .isEqualTo(CommandRejection.Code.FEATURE_LEVEL_TOO_LOW);
     }
 
     @Test
@@ -341,7 +304,7 @@ class SecurityDeciderTest {
     }
 
     @Test
-    void blocksAndFurtherQuotasNeedTheirFeatureLevel() {
+    void storesRequestQuotasAndWritesEachBlockOnce() {
         var block = new SecurityCommand.AlterBlockedUsers(List.of("alice"), true);
         var quotas =
                 new SecurityCommand.AlterQuotas(
@@ -353,10 +316,6 @@ class SecurityDeciderTest {
                                         Optional.of(5.0),
                                         QuotaKey.CONNECTION_CREATION_RATE)),
                         false);
-        assertThat(outcomes(block)).allMatch(each -> each.startsWith("FEATURE_LEVEL_TOO_LOW"));
-        assertThat(outcomes(quotas)).allMatch(each -> each.startsWith("FEATURE_LEVEL_TOO_LOW"));
-
-        image = atLevel(FeatureLevels.CLIENT_ISOLATION_LEVEL);
 
         assertThat(outcomes(quotas)).containsOnly("");
         assertThat(outcomes(block)).containsOnly("");
@@ -369,7 +328,6 @@ class SecurityDeciderTest {
 
     @Test
     void largestCommandsFitIntoOneBatch() {
-        image = atLevel(FeatureLevels.CLIENT_ISOLATION_LEVEL);
         IntFunction<String> name =
                 i -> "€".repeat(SecurityValidator.MAX_NAME_LENGTH - 1) + (char) (0x4e00 + i);
         var commands =

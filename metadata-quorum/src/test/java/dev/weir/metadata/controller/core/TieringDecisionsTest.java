@@ -312,25 +312,15 @@ class TieringDecisionsTest {
     }
 
     @Test
-    void onlyValuesThatEarlierVersionsRefusedNeedTheFeatureLevel() {
-        var old = ClusterImage.EMPTY;
-
-        assertThat(FeatureGate.requireForConfig(old, "remote.storage.enable", "true")).isPresent();
-        assertThat(FeatureGate.requireForConfig(old, "remote.storage.url", "s3://b")).isPresent();
-        assertThat(FeatureGate.requireForConfig(old, "remote.storage.enable", "false")).isEmpty();
-        assertThat(FeatureGate.requireForConfig(old, "local.retention.ms", "5")).isEmpty();
-    }
-
-    @Test
     void addressingAndEncryptionWaitUntilNoNodeWouldIgnoreThem() {
         for (var key : List.of("addressing.style", "sse", "sse.kms.key.id")) {
             var name = "remote.storage." + key;
 
             assertThat(
                             FeatureGate.requireForConfig(
-                                    atLevel(FeatureLevels.TIERED_STORAGE_LEVEL), name, "a"))
+                                    atLevel(FeatureLevels.MIN_WEIR_VERSION_LEVEL), name))
                     .isPresent();
-            assertThat(FeatureGate.requireForConfig(atLevel(FeatureLevels.LEVEL_14), name, "a"))
+            assertThat(FeatureGate.requireForConfig(atLevel(FeatureLevels.LEVEL_14), name))
                     .isEmpty();
         }
     }

@@ -21,6 +21,7 @@ import dev.weir.metadata.v1.Rejected;
 
 import org.junit.jupiter.api.Test;
 
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.OptionalInt;
@@ -44,8 +45,11 @@ class CommandCodecTest {
                 cases.add(Command.parseFrom(bytes).getCommandCase());
             }
         }
-        // Every field of the protobuf oneof is used by a command.
-        assertThat(cases).hasSize(Command.CommandCase.values().length - 1);
+        // Every field of the protobuf oneof is used by a command, except for an obsolete one.
+        assertThat(EnumSet.complementOf(EnumSet.copyOf(cases)))
+                .containsExactlyInAnyOrder(
+                        Command.CommandCase.COMMAND_NOT_SET,
+                        Command.CommandCase.REPORT_REPLICA_LIMIT);
     }
 
     @Test

@@ -2,7 +2,6 @@
 package dev.weir.broker.service.fetch.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 
@@ -27,7 +26,6 @@ import dev.weir.broker.foundation.security.TestCallers;
 import dev.weir.broker.grpc.InProcessGrpcServer;
 import dev.weir.broker.service.fetch.TestFetchService;
 import dev.weir.broker.service.fetch.model.ReadTarget;
-import dev.weir.broker.service.fetch.model.SearchQuery;
 import dev.weir.common.limits.ResourceOwner;
 
 import io.grpc.ManagedChannel;
@@ -90,8 +88,6 @@ class ForwardedReadTest {
                     .setFilterCounts(FilterCounts.newBuilder().setTooExpensiveRecords(9))
                     .build();
 
-    private volatile ReadResponse readResponse = READ;
-    private volatile SearchResponse searchResponse = SEARCH;
     private final List<Object> received = new ArrayList<>();
     private final InProcessGrpcServer leader =
             new InProcessGrpcServer(
@@ -158,61 +154,6 @@ class ForwardedReadTest {
         assertThat(received).containsExactly(request);
     }
 
-    @Test
-    void readFromLeaderOfOlderVersionIsStableUpToHighWatermark() {
-        readResponse = READ.toBuilder().clearLastStableOffset().build();
-        var request = ReadRequest.newBuilder().setStart(StartPosition.newBuilder().setOffset(1));
-
-        var result =
-                node.service.read(
-                        TestCallers.ANONYMOUS,
-                        target(OptionalInt.empty()),
-                        ReadCodec.query(request.build()),
-                        memory);
-
-        assertThat(result.join().bounds().lastStableOffset()).isEqualTo(READ.getHighWatermark());
-    }
-
-    @Test
-    void filteredReadFailsIfLeaderOfOlderVersionIgnoresTheFilter() {
-        var request =
-                ReadRequest.newBuilder()
-                        .setStart(StartPosition.newBuilder().setOffset(1))
-                        .setRecordFilter(FILTER);
-
-        var result =
-                node.service.read(
-                        TestCallers.ANONYMOUS,
-                        target(OptionalInt.empty()),
-                        ReadCodec.query(request.build()),
-                        memory);
-
-        assertThatThrownBy(result::join).hasMessageContaining("upgrade that node");
-    }
-
-    @Test
-    void searchFailsIfLeaderOfOlderVersionIgnoresACondition() {
-        searchResponse = SEARCH.toBuilder().clearFilterCounts().build();
-
-        for (var request :
-                List.of(
-                        SearchRequest.newBuilder().setRecordFilter(FILTER),
-                        SearchRequest.newBuilder().setOldestFirst(true),
-                        SearchRequest.newBuilder().setFromOffset(1),
-                        SearchRequest.newBuilder().setSinceMs(1),
-                        SearchRequest.newBuilder().setUntilMs(1))) {
-            assertThatThrownBy(() -> search(request)).hasMessageContaining("upgrade that node");
-        }
-        assertThat(search(SearchRequest.newBuilder()).records()).hasSize(2);
-    }
-
-    private SearchQuery.Result search(SearchRequest.Builder request) {
-        var query = SearchCodec.query(request.build());
-        return node.service
-                .search(TestCallers.ANONYMOUS, target(OptionalInt.empty()), query, memory)
-                .join();
-    }
-
     private static ReadTarget target(OptionalInt leaderEpoch) {
         return new ReadTarget(TopicRefs.key(TOPIC), 0, leaderEpoch);
     }
@@ -222,14 +163,14 @@ class ForwardedReadTest {
         @Override
         public void read(ReadRequest request, StreamObserver<ReadResponse> observer) {
             received.add(request);
-            observer.onNext(readResponse);
+            observer.onNext(READ);
             observer.onCompleted();
         }
 
         @Override
         public void search(SearchRequest request, StreamObserver<SearchResponse> observer) {
             received.add(request);
-            observer.onNext(searchResponse);
+            observer.onNext(SEARCH);
             observer.onCompleted();
         }
     }

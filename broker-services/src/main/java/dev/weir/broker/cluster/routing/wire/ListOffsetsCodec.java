@@ -80,8 +80,6 @@ public final class ListOffsetsCodec {
                 response.getLeaderEpoch(),
                 response.getLogStartOffset(),
                 response.getHighWatermark(),
-                response.hasLastStableOffset()
-                        ? response.getLastStableOffset()
-                        : response.getHighWatermark());
+                response.getLastStableOffset());
     }
 }

@@ -101,7 +101,6 @@ public final class AclService {
         var authority = authority(Operation.ALTER, caller);
         var canonical = acls.stream().map(acl -> acl.withHost(canonicalHost(acl.host()))).toList();
         authority.requireCreatable(canonical);
-        commands.requireSupported(acls.stream().map(Acl::operation));
         return commands.submitAll(canonical, type, SecurityCommand.CreateAcls::new, caller);
     }
 
@@ -125,7 +124,6 @@ public final class AclService {
     public CompletionStage<Deletion> delete(List<AclFilter> requested, RequestContext caller) {
         var authority = authority(Operation.ALTER, caller);
         commands.requireSubmittable(requested.size());
-        commands.requireSupported(requested.stream().flatMap(each -> each.operation().stream()));
         var filters = requested.stream().map(AclService::canonical).toList();
         var restricted = authority.restrict(filters);
         var deletion = deleteByFilters(restricted, caller);

@@ -3,7 +3,6 @@ package dev.weir.broker.service.admin.access;
 
 import dev.weir.address.IpLiterals;
 import dev.weir.broker.foundation.error.ApiException;
-import dev.weir.broker.foundation.error.ControllerErrors;
 import dev.weir.broker.foundation.security.AccessControl;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.RequestContext;
@@ -13,7 +12,6 @@ import dev.weir.common.security.QuotaEntity;
 import dev.weir.common.security.QuotaKey;
 import dev.weir.common.security.SecurityValidator;
 import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
-import dev.weir.metadata.controller.core.FeatureGate;
 
 import java.util.List;
 import java.util.Optional;
@@ -48,13 +46,6 @@ public final class QuotaService {
     public CompletionStage<ItemOutcomes> alter(
             List<QuotaChange> changes, boolean validateOnly, RequestContext caller) {
         access.requireCluster(caller, Operation.ALTER_CONFIGS);
-        // An outdated controller does not know these quotas, and could not name the cause.
-        for (var change : changes) {
-            var tooLow = FeatureGate.requireForQuota(commands.image(), change);
-            if (tooLow.isPresent()) {
-                throw new ApiException(ControllerErrors.of(tooLow.get()));
-            }
-        }
         return commands.submitAll(
                 changes.stream().map(QuotaService::canonical).toList(),
                 CHANGES,

@@ -9,11 +9,8 @@ import dev.weir.broker.foundation.metadata.CommandCombiner;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.admin.command.CommandSubmitter;
 import dev.weir.broker.service.admin.command.CommittedCommandResult;
-import dev.weir.common.feature.FeatureLevels;
-import dev.weir.common.security.AclOperation;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
-import dev.weir.metadata.controller.core.FeatureGate;
 import dev.weir.metadata.image.ClusterImage;
 
 import java.util.ArrayList;
@@ -25,7 +22,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /// Sends the user, ACL or quota changes of one admin request to the controller. A controller
 /// command holds a limited number of changes, so a large request is split into several commands.
@@ -92,10 +88,9 @@ public final class SecurityCommandSubmitter {
         return submitter.metadata().image();
     }
 
-    /// Checks the conditions for every change. The controller repeats the check of the feature
-    /// level, but an outdated controller does not know the commands and could not name the cause.
+    /// Checks the size of a request.
     ///
-    /// @throws ApiException `FEATURE_LEVEL_TOO_LOW`, or `INVALID_REQUEST` for too many items
+    /// @throws ApiException `INVALID_REQUEST` for too many items
     void requireSubmittable(int items) {
         if (items > MAX_REQUEST_ITEMS) {
             throw new ApiException(
@@ -103,26 +98,6 @@ public final class SecurityCommandSubmitter {
                             ErrorReason.INVALID_REQUEST,
                             "the request has %d items, and the limit is %d; split it"
                                     .formatted(items, MAX_REQUEST_ITEMS)));
-        }
-        var tooLow =
-                FeatureGate.require(
-                        image(), FeatureLevels.SECURITY_LEVEL, "changing users, ACLs or quotas");
-        if (tooLow.isPresent()) {
-            throw new ApiException(ControllerErrors.of(tooLow.get()));
-        }
-    }
-
-    /// Checks that all nodes know these operations of ACLs or filters.
-    ///
-    /// @throws ApiException `FEATURE_LEVEL_TOO_LOW` if not
-    void requireSupported(Stream<AclOperation> operations) {
-        var image = image();
-        var tooLow =
-                operations
-                        .flatMap(each -> FeatureGate.requireForAcl(image, each).stream())
-                        .findFirst();
-        if (tooLow.isPresent()) {
-            throw new ApiException(ControllerErrors.of(tooLow.get()));
         }
     }
 

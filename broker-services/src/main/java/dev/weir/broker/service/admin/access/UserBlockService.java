@@ -3,7 +3,6 @@ package dev.weir.broker.service.admin.access;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
-import dev.weir.broker.foundation.error.ControllerErrors;
 import dev.weir.broker.foundation.security.AccessControl;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.Principal;
@@ -11,7 +10,6 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.admin.access.SecurityCommandSubmitter.ItemType;
 import dev.weir.common.security.SecurityValidator;
 import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
-import dev.weir.metadata.controller.core.FeatureGate;
 
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -52,11 +50,6 @@ public final class UserBlockService {
             throw new ApiException(
                     ApiError.badField(
                             "names", "must not contain the caller, who could not undo the block"));
-        }
-        // An outdated controller does not know the command, and could not name the cause.
-        var tooLow = FeatureGate.requireForBlocks(commands.image());
-        if (tooLow.isPresent()) {
-            throw new ApiException(ControllerErrors.of(tooLow.get()));
         }
         return commands.submitAll(
                         names,

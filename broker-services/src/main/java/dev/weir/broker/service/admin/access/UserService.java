@@ -3,7 +3,6 @@ package dev.weir.broker.service.admin.access;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
-import dev.weir.broker.foundation.error.ControllerErrors;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.security.AccessControl;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
@@ -12,14 +11,12 @@ import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.admin.access.SecurityCommandSubmitter.ItemType;
 import dev.weir.common.config.Secret;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.security.Acl;
 import dev.weir.common.security.ScramAlgorithm;
 import dev.weir.common.security.ScramVerifier;
 import dev.weir.common.security.SecurityValidator;
 import dev.weir.common.security.UserChange;
 import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
-import dev.weir.metadata.controller.core.FeatureGate;
 import dev.weir.time.Clock;
 
 import java.util.List;
@@ -124,12 +121,6 @@ public final class UserService {
         var stored = image.security().credentialsOf(name);
         if (!caller.principal().equals(new Principal.User(name)) || stored.isEmpty()) {
             throw access.deny(caller, "change a password that is not its own", DeniedResource.USER);
-        }
-        var tooLow =
-                FeatureGate.require(
-                        image, FeatureLevels.CLIENT_ISOLATION_LEVEL, "changing one's own password");
-        if (tooLow.isPresent()) {
-            throw new ApiException(ControllerErrors.of(tooLow.get()));
         }
         requireValid(current.reveal(), "current_password");
         requireValid(password.reveal(), "password");

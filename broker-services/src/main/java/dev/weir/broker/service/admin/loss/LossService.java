@@ -3,7 +3,6 @@ package dev.weir.broker.service.admin.loss;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
-import dev.weir.broker.foundation.error.ControllerErrors;
 import dev.weir.broker.foundation.security.AccessControl;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.RequestContext;
@@ -15,7 +14,6 @@ import dev.weir.broker.service.admin.loss.core.UnacknowledgedLosses.PartitionLos
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand.AcknowledgeLoss;
-import dev.weir.metadata.controller.core.FeatureGate;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.LossAcknowledged;
@@ -76,11 +74,6 @@ public record LossService(AccessControl access, CommandSubmitter submitter) {
         }
         var image = submitter.metadata().image();
         var losses = requested.stream().map(loss -> resolve(loss, image, caller)).toList();
-        // The controller repeats this check, but an outdated controller does not know the command.
-        var unsupported = FeatureGate.requireForLossAcknowledgement(image);
-        if (unsupported.isPresent()) {
-            throw new ApiException(ControllerErrors.of(unsupported.get()));
-        }
         return submitter
                 .submit(
                         new AcknowledgeLoss(losses, recoveryEpoch),

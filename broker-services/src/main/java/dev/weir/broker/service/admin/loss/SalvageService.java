@@ -16,7 +16,6 @@ import dev.weir.broker.service.admin.command.CommandSubmitter;
 import dev.weir.broker.service.admin.model.SalvageOutcome;
 import dev.weir.broker.service.admin.wire.RemoteReplicaSalvage;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.log.salvage.SalvagePlan;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
@@ -269,13 +268,10 @@ public final class SalvageService {
         }
 
         /// Records the possible loss in the metadata, so that it is known even if the salvage ends
-        /// right after the rebuild. An older controller cannot do that.
+        /// right after the rebuild.
         ///
         /// @return the leader epoch that the partition has unless it changed since the scan
         private CompletionStage<Integer> recordLoss(int node, PartitionState scanned) {
-            if (metadata.image().featureLevel() < FeatureLevels.RECOVERY_LEVEL) {
-                return CompletableFuture.completedFuture(scanned.leaderEpoch());
-            }
             return submit(ElectionKind.BEFORE_SALVAGE, node)
                     .thenApply(
                             isChanged -> {

@@ -3,7 +3,6 @@ package dev.weir.broker.service.admin.voters;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
-import dev.weir.broker.foundation.error.ControllerErrors;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.metadata.QuorumRole;
@@ -12,11 +11,9 @@ import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.admin.command.CommandSubmitter;
 import dev.weir.broker.service.admin.voters.core.VoterSelection;
 import dev.weir.broker.service.admin.voters.core.VoterStepPlanner;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.CommittedVoters;
 import dev.weir.metadata.controller.core.ControllerCommand;
-import dev.weir.metadata.controller.core.FeatureGate;
 import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.QuorumVoter;
 import dev.weir.time.Clock;
@@ -88,11 +85,10 @@ final class VoterChangeOperation {
 
     private boolean isRunning(QuorumVoter voter) {
         var ownId = Optional.of(voter.directoryId());
-        // A node of an older version refuses the call.
         return metadata.roleAdmin(voter.nodeId())
                 .describe()
                 .thenApply(role -> role.directoryId().equals(ownId))
-                .exceptionally(e -> e.getCause() instanceof QuorumRoleAdmin.RefusedException)
+                .exceptionally(_ -> false)
                 .join();
     }
 
@@ -152,9 +148,6 @@ final class VoterChangeOperation {
             throw error(ErrorReason.VOTER_NOT_READY, problems.getFirst());
         }
         warnings.addAll(problems);
-        if (isResized) {
-            requireFeatureLevel();
-        }
         warnAboutSize(nodeIds.size());
         VoterSelection.rackWarning(metadata.image().brokers(), List.copyOf(nodeIds))
                 .ifPresent(warnings::add);
@@ -197,18 +190,6 @@ final class VoterChangeOperation {
             throw error(
                     ErrorReason.VOTER_NOT_READY,
                     "node %d is leaving the cluster; choose another node".formatted(nodeId));
-        }
-    }
-
-    /// An older version would take its role from `quorum.voters` after a downgrade.
-    private void requireFeatureLevel() {
-        var rejection =
-                FeatureGate.require(
-                        metadata.image(),
-                        FeatureLevels.REASSIGNMENT_LEVEL,
-                        "changing the voters by node id");
-        if (rejection.isPresent()) {
-            throw new ApiException(ControllerErrors.of(rejection.get()));
         }
     }
 

@@ -2,9 +2,6 @@
 package dev.weir.broker.service.fetch.wire;
 
 import dev.weir.api.v1.RecordFilter;
-import dev.weir.broker.foundation.error.ApiError;
-import dev.weir.broker.foundation.error.ApiException;
-import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.service.fetch.filter.FilterSpec;
 import dev.weir.broker.service.fetch.model.FilterCounts;
 
@@ -45,17 +42,5 @@ public final class FilterProtos {
                 .setUndecodableRecords(counts.undecodableRecords())
                 .setTooExpensiveRecords(counts.tooExpensiveRecords())
                 .build();
-    }
-
-    /// Returns the error for a response without counts. Its sender has ignored the request's
-    /// conditions, so its records must not be presented as matches.
-    static ApiException ignoredBy(int nodeId) {
-        return new ApiException(
-                ApiError.of(
-                        ErrorReason.UNSUPPORTED,
-                        "node "
-                                + nodeId
-                                + " leads the partition, but its version cannot apply the filter,"
-                                + " range or order of this request; upgrade that node"));
     }
 }

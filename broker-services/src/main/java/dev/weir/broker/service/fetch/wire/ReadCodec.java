@@ -43,17 +43,7 @@ public final class ReadCodec {
             request.setRecordFilter(FilterProtos.toProto(query.filter()));
         }
         var method = FetchServiceGrpc.getReadMethod();
-        return peers.call(
-                nodeId,
-                caller,
-                method,
-                request.build(),
-                response -> {
-                    if (!response.hasFilterCounts() && !query.filter().isNone()) {
-                        throw FilterProtos.ignoredBy(nodeId);
-                    }
-                    return result(response);
-                });
+        return peers.call(nodeId, caller, method, request.build(), ReadCodec::result);
     }
 
     /// Returns the query in a request.
@@ -92,9 +82,7 @@ public final class ReadCodec {
                 response.getNextOffset(),
                 new ReadBounds(
                         response.getHighWatermark(),
-                        response.hasLastStableOffset()
-                                ? response.getLastStableOffset()
-                                : response.getHighWatermark(),
+                        response.getLastStableOffset(),
                         response.getLogStartOffset(),
                         response.getLeaderEpoch()),
                 response.hasFilterCounts()

@@ -47,24 +47,7 @@ public final class SearchCodec {
             request.setRecordFilter(FilterProtos.toProto(query.filter()));
         }
         var method = FetchServiceGrpc.getSearchMethod();
-        return peers.call(
-                nodeId,
-                caller,
-                method,
-                request.build(),
-                response -> {
-                    if (!response.hasFilterCounts() && !isSupportedByOlderNodes(query)) {
-                        throw FilterProtos.ignoredBy(nodeId);
-                    }
-                    return result(response);
-                });
-    }
-
-    private static boolean isSupportedByOlderNodes(SearchQuery query) {
-        return query.filter().isNone()
-                && query.fromOffset() == 0
-                && query.times().equals(TimeRange.ALL)
-                && !query.isOldestFirst();
+        return peers.call(nodeId, caller, method, request.build(), SearchCodec::result);
     }
 
     /// Returns the query in a request.
@@ -128,8 +111,6 @@ public final class SearchCodec {
                         : OptionalLong.empty(),
                 response.getLogStartOffset(),
                 response.getHighWatermark(),
-                response.hasLastStableOffset()
-                        ? response.getLastStableOffset()
-                        : response.getHighWatermark());
+                response.getLastStableOffset());
     }
 }

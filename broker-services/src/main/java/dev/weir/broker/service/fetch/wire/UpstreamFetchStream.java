@@ -219,9 +219,7 @@ public final class UpstreamFetchStream
     private static ReadBounds bounds(FetchResponse response) {
         return new ReadBounds(
                 response.getHighWatermark(),
-                response.hasLastStableOffset()
-                        ? response.getLastStableOffset()
-                        : response.getHighWatermark(),
+                response.getLastStableOffset(),
                 response.getLogStartOffset(),
                 response.getLeaderEpoch());
     }

@@ -220,7 +220,7 @@ final class Group {
     }
 
     private MemberRequestDispatcher dispatcher(ClusterImage image) {
-        return new MemberRequestDispatcher(name, contents, consumers, classic, image);
+        return new MemberRequestDispatcher(name, contents, consumers, classic);
     }
 
     /// Returns the rules for the group's pending offsets.

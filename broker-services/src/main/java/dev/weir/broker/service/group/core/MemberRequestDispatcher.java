@@ -7,8 +7,6 @@ import dev.weir.broker.service.group.classic.core.ClassicGroupError;
 import dev.weir.broker.service.group.classic.core.ClassicRequest;
 import dev.weir.broker.service.group.classic.core.ClassicRequest.MemberIdentity;
 import dev.weir.broker.service.group.classic.core.ClassicResponse;
-import dev.weir.common.feature.FeatureLevels;
-import dev.weir.metadata.image.ClusterImage;
 
 import java.util.HashSet;
 import java.util.Optional;
@@ -29,8 +27,7 @@ record MemberRequestDispatcher(
         String group,
         PersistentGroupState contents,
         ConsumerGroup consumers,
-        ClassicGroup classic,
-        ClusterImage image) {
+        ClassicGroup classic) {
 
     /// Handles an event of a member with server-side assignment.
     void handle(
@@ -73,12 +70,7 @@ record MemberRequestDispatcher(
     private boolean admitsServerSideMember() {
         return classic.isEmpty()
                 || !contents.members().isEmpty()
-                || (supportsMixedGroups() && classic.allowsServerSideAssignment());
-    }
-
-    /// An earlier version would assign the partitions of the classic members a second time.
-    private boolean supportsMixedGroups() {
-        return image.featureLevel() >= FeatureLevels.KAFKA_COMPATIBILITY_LEVEL;
+                || classic.allowsServerSideAssignment();
     }
 
     /// Handles a request of the classic protocol.
@@ -112,7 +104,7 @@ record MemberRequestDispatcher(
 
     private Optional<ClassicGroupError> validate(ClassicRequest request) {
         return switch (request) {
-            case ClassicRequest.Join join when !supportsMixedGroups() || !join.isFromConsumer() ->
+            case ClassicRequest.Join join when !join.isFromConsumer() ->
                     Optional.of(ClassicGroupError.WRONG_GROUP_TYPE);
             case ClassicRequest.Join join
                     when join.member().memberId().isEmpty()

@@ -4,7 +4,6 @@ package dev.weir.broker.service.group.core;
 import dev.weir.broker.service.group.classic.core.ClassicGroup;
 import dev.weir.broker.service.group.classic.core.ClassicGroupError;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.image.ClusterImage;
 
 import java.util.ArrayList;
@@ -164,16 +163,11 @@ record TransactionalOffsets(
     }
 
     private boolean isFull(TopicIdPartition partition, long producerId) {
-        // An earlier version would read only the first pending offset of a record.
-        int limit =
-                image.featureLevel() >= FeatureLevels.KAFKA_COMPATIBILITY_LEVEL
-                        ? MAX_PER_PARTITION
-                        : 1;
         var others =
                 contents.offsetsOf(partition).pending().stream()
                         .filter(each -> each.producerId() != producerId)
                         .toList();
-        return others.size() >= limit
+        return others.size() >= MAX_PER_PARTITION
                 || others.stream().mapToInt(each -> each.memberId().length()).sum()
                         > MAX_MEMBER_IDS_LENGTH;
     }

@@ -207,10 +207,6 @@ public final class GroupStateRecordCodec implements CoordinatorRecordCodec<Group
             Optional<CommittedOffset> committed, List<PendingOffset> pending) {
         var value = value(pending.getFirst());
         committed.ifPresent(offset -> value.setCommitted(value(offset)));
-        if (value.hasSuperseded()) {
-            // An earlier version commits `pending`, which must then change nothing.
-            value.setPending(value.getCommitted());
-        }
         pending.stream().skip(1).forEach(later -> value.addLater(value(later)));
         return value.build();
     }

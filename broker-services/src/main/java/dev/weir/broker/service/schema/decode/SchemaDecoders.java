@@ -3,21 +3,15 @@ package dev.weir.broker.service.schema.decode;
 
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.service.schema.model.SchemaResolver;
-import dev.weir.common.feature.FeatureLevels;
-
-import java.util.function.IntSupplier;
 
 /// Creates a [SchemaDecoder] for each call or stream that reads records, and decides whether
 /// filters see decoded data. Thread-safe; never blocks.
 public final class SchemaDecoders {
 
     private final SchemaResolver resolver;
-    private final IntSupplier featureLevel;
 
-    /// @param featureLevel returns the cluster's current feature level
-    public SchemaDecoders(SchemaResolver resolver, IntSupplier featureLevel) {
+    public SchemaDecoders(SchemaResolver resolver) {
         this.resolver = resolver;
-        this.featureLevel = featureLevel;
     }
 
     /// Returns a decoder with the caller's permissions. It needs no closing.
@@ -32,16 +26,13 @@ public final class SchemaDecoders {
         return resolver.isInUse() ? used : DecodeScope.NONE;
     }
 
-    /// Returns the scope for a group's filter. It is empty while the cluster may have nodes that
-    /// cannot decode, because their members would select other records.
+    /// Returns the scope for a group's filter.
     ///
     /// A group never returns to a skipped record, so this does not rely on
     /// [SchemaResolver#isInUse], which can be out of date.
     ///
     /// @param used the parts that the filter reads
     public DecodeScope groupFilterScope(DecodeScope used, String topic) {
-        return featureLevel.getAsInt() >= FeatureLevels.SCHEMA_REGISTRY_LEVEL
-                ? new DecodeScope(used.hasKey(), used.hasValue(), topic)
-                : DecodeScope.NONE;
+        return new DecodeScope(used.hasKey(), used.hasValue(), topic);
     }
 }

@@ -3,7 +3,6 @@ package dev.weir.broker.service.transaction.core;
 
 import dev.weir.broker.service.transaction.core.TransactionState.LastEnd;
 import dev.weir.broker.service.transaction.core.TransactionState.Phase;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.replica.core.transaction.TransactionMessage;
 import dev.weir.replica.core.transaction.TransactionRejection;
 
@@ -72,9 +71,7 @@ final class LegacyProtocol implements TransactionProtocol {
             return;
         }
         delayedRequests.onRequest(add.connection());
-        // A coordinator of an earlier version would leave a participant retired when it is added.
-        if (state().phase() == Phase.UNUSED
-                && context.image().featureLevel() >= FeatureLevels.KAFKA_COMPATIBILITY_LEVEL) {
+        if (state().phase() == Phase.UNUSED) {
             participants.retireUnacknowledged(state());
         }
         add.participants().forEach(participants::add);

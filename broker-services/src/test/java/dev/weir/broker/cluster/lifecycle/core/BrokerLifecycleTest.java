@@ -47,7 +47,7 @@ class BrokerLifecycleTest {
                 call(
                         script.committed(
                                 query.callId(),
-                                new CommandResult.CurrentRegistration(41, List.of(), true)));
+                                new CommandResult.CurrentRegistration(41, List.of())));
 
         assertThat(next.command())
                 .isInstanceOfSatisfying(
@@ -65,7 +65,7 @@ class BrokerLifecycleTest {
                 call(
                         script.committed(
                                 query.callId(),
-                                new CommandResult.CurrentRegistration(1, List.of(), true)));
+                                new CommandResult.CurrentRegistration(1, List.of())));
 
         assertThat(script.rejected(registering.callId(), CommandRejection.Code.STALE_REGISTRATION))
                 .isEmpty();
@@ -81,7 +81,7 @@ class BrokerLifecycleTest {
                 call(
                         script.committed(
                                 query.callId(),
-                                new CommandResult.CurrentRegistration(1, List.of(), true)));
+                                new CommandResult.CurrentRegistration(1, List.of())));
 
         script.unknown(registering.callId());
 
@@ -99,7 +99,7 @@ class BrokerLifecycleTest {
         assertThat(
                         script.committed(
                                 query.callId(),
-                                new CommandResult.CurrentRegistration(1, List.of(), true)))
+                                new CommandResult.CurrentRegistration(1, List.of())))
                 .isEmpty();
     }
 
@@ -219,7 +219,7 @@ class BrokerLifecycleTest {
                 call(
                         script.committed(
                                 query.callId(),
-                                new CommandResult.CurrentRegistration(0, List.of(), true)));
+                                new CommandResult.CurrentRegistration(0, List.of())));
 
         var effects = script.rejected(registering.callId(), CommandRejection.Code.WRONG_DIRECTORY);
 

@@ -131,7 +131,7 @@ final class LifecycleFixture {
                 call(
                         committed(
                                 query.callId(),
-                                new CommandResult.CurrentRegistration(0, List.of(), true)));
+                                new CommandResult.CurrentRegistration(0, List.of())));
         apply(registered(NODE, INCARNATION));
         return committed(registering.callId(), new CommandResult.Registered(1));
     }

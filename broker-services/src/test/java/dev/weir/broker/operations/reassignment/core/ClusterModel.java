@@ -5,7 +5,6 @@ import dev.weir.broker.foundation.security.core.Visibility;
 import dev.weir.common.Endpoint;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigScope;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerFenced;
 import dev.weir.metadata.record.BrokerMembership;
@@ -14,7 +13,6 @@ import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.BrokerUnfenced;
 import dev.weir.metadata.record.ConfigSet;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
@@ -40,12 +38,7 @@ final class ClusterModel {
     static final long GB = 1_000_000_000;
     static final long DISK_BYTES = 1_000 * GB;
 
-    private ClusterImage image =
-            ClusterImage.EMPTY.with(
-                    List.of(
-                            new FeatureLevelSet(
-                                    FeatureLevelSet.WEIR_VERSION,
-                                    FeatureLevels.REASSIGNMENT_LEVEL)));
+    private ClusterImage image = ClusterImage.EMPTY;
     private final Map<TopicIdPartition, Long> sizes = new HashMap<>();
     private final Map<TopicIdPartition, Long> writeRates = new HashMap<>();
     private final Map<TopicIdPartition, NodeUsage.Replica> partialCopies = new HashMap<>();

@@ -16,7 +16,6 @@ import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.BrokerUnfenced;
 import dev.weir.metadata.record.ConfigSet;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
@@ -108,11 +107,6 @@ public final class GroupFixture {
         image = image.with(records);
         shard.onMetadataChanged(image, time());
         drain();
-    }
-
-    void setFeatureLevel(int level) {
-        image = image.with(List.of(new FeatureLevelSet(FeatureLevelSet.WEIR_VERSION, level)));
-        shard.onMetadataChanged(image, time());
     }
 
     /// Keeps only the last record of each key.

@@ -129,37 +129,6 @@ class GroupTest {
     }
 
     @Test
-    void rejectsOtherGroupProtocolBelowTheFeatureLevelOfMixedGroups() {
-        groups.createTopic("t", 2);
-        var identity = joinClassic();
-
-        long stream = groups.join("t");
-        assertThat(groups.effectsFor(stream))
-                .containsExactly(new GroupEffect.StreamEnded(stream, GroupError.WRONG_GROUP_TYPE));
-        var heartbeat = groups.heartbeat("a", 0, List.of(), "t");
-        assertThat(heartbeat)
-                .isEqualTo(
-                        new GroupEffect.StatusResponse(
-                                heartbeat.recipient(), Optional.of(GroupError.WRONG_GROUP_TYPE)));
-        groups.commitOffset(identity, partition("t", 0), 8);
-        groups.handle(new GroupEvent.Classic(new ClassicRequest.Leave(2_000, List.of(identity))));
-
-        long next = groups.join("t");
-        assertThat(groups.partitions(next)).hasSize(2);
-        assertThat(groups.assignment(next).partitions().getFirst().committedOffset()).hasValue(8);
-        assertThat(groups.snapshot().isClassic()).isFalse();
-        groups.handle(
-                new GroupEvent.Classic(
-                        new ClassicRequest.Join(
-                                3_000, "c2", classicMember(), "consumer", false, true, _ -> true)));
-        assertThat(groups.effectsFor(3_000))
-                .containsExactly(
-                        new GroupEffect.ClassicReply(
-                                3_000,
-                                new ClassicResponse.Rejected(ClassicGroupError.WRONG_GROUP_TYPE)));
-    }
-
-    @Test
     void snapshotShowsClassicSubscriptionsAndAssignments() {
         groups.createTopic("t", 2);
         var identity = joinClassic();

@@ -95,13 +95,10 @@ class GroupTransactionsLoadingTest {
         assertThat(isFetchRefused()).isFalse();
     }
 
-    /// Feature level 6 does not record reopened epochs.
     @ParameterizedTest
-    @CsvSource({"7, 1, false", "7, 0, true", "6, 1, true"})
+    @CsvSource({"1, false", "0, true"})
     void newLeaderServesOffsetsOnlyIfARecordWasCommittedSinceTheReopenedEpoch(
-            int featureLevel, int lastEpoch, boolean isRefused) {
-        groups.setFeatureLevel(featureLevel);
-        withoutShard = groups.image;
+            int lastEpoch, boolean isRefused) {
         acknowledgeWhileLoading();
         groups.shard.onReplayed(lastEpoch);
         finishLoading();

@@ -16,7 +16,6 @@ import dev.weir.broker.service.group.classic.core.ClassicRequest;
 import dev.weir.broker.service.group.classic.core.ClassicRequest.MemberIdentity;
 import dev.weir.broker.service.group.classic.core.OpaqueBytes;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
@@ -643,7 +642,6 @@ class GroupTransactionsTest {
     @ValueSource(booleans = {false, true})
     void offsetThatWasSentLastWinsAmongOverlappingTransactions(boolean hasMember) {
         record Sent(int step, long offset) {}
-        groups.setFeatureLevel(FeatureLevels.KAFKA_COMPATIBILITY_LEVEL);
         groups.setOffset(T0, 0);
         var member = hasMember ? joinClassic("c1") : NO_MEMBER;
         var pool = List.of(producer, other, new TransactionFixture(groups, 3));
@@ -689,7 +687,6 @@ class GroupTransactionsTest {
 
     @Test
     void transactionBeyondTheLimitOfAPartitionWaitsAndAllMemoryIsReleased() {
-        groups.setFeatureLevel(FeatureLevels.KAFKA_COMPATIBILITY_LEVEL);
         var memory = new GroupMemoryBudget(Long.MAX_VALUE);
         useBudget(memory);
         groups.setOffset(T0, 1);
@@ -713,28 +710,13 @@ class GroupTransactionsTest {
     }
 
     @Test
-    void secondTransactionWaitsForTheFirstUntilAnUpgradeIsFinalized() {
-        groups.setFeatureLevel(FeatureLevels.KAFKA_COMPATIBILITY_LEVEL - 1);
-        producer.send(NO_MEMBER, T0, 5);
-        var outcome = producer.decide(true);
-
-        long second = other.send(NO_MEMBER, T0, 9);
-        assertThat(result(second)).isNull();
-        producer.deliver(outcome);
-        assertThat(result(second)).isEqualTo(ACCEPTED);
-        other.commit();
-
-        assertThat(committed()).isEqualTo(Map.of(T0, 9L));
-        groups.advanceTime(MAX_DELAY_MS);
-        assertThat(producer.isAbortRequested()).isFalse();
-    }
-
-    @Test
     void waitingTransactionDoesNotAbortALiveOne() {
         long stream = groups.join("t");
         var third = new TransactionFixture(groups, 3);
         producer.send(member(stream), T0, 5);
         other.send(NO_MEMBER, T1, 5);
+        fill(T0);
+        fill(T1);
 
         long call = third.send(GROUP, 0, NO_MEMBER, Map.of(T0, 9L, T1, 9L));
         groups.advanceTime(MAX_DELAY_MS);
@@ -747,14 +729,27 @@ class GroupTransactionsTest {
     @Test
     void waitingOffsetsAreRejectedIfTheirOwnTransactionEndsFirst() {
         producer.send(NO_MEMBER, T0, 5);
+        var pool = fill(T0);
         long second = other.send(NO_MEMBER, T0, 9);
 
         other.abort();
         producer.commit();
         other.deny(false);
+        pool.forEach(TransactionFixture::commit);
 
         assertThat(result(second)).isEqualTo(TransactionRejection.EPOCH_ENDED);
         assertThat(groups.snapshot().pendingOffsets()).isEmpty();
+    }
+
+    /// Adds transactions to a partition that has one pending offset, until the next must wait.
+    private List<TransactionFixture> fill(TopicIdPartition partition) {
+        int firstId = 100 * (partition.partition() + 1);
+        var pool =
+                IntStream.range(1, TransactionalOffsets.MAX_PER_PARTITION)
+                        .mapToObj(i -> new TransactionFixture(groups, firstId + i))
+                        .toList();
+        pool.forEach(each -> each.send(NO_MEMBER, partition, 5));
+        return pool;
     }
 
     @Test

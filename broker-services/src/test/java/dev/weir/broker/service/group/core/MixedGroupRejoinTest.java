@@ -14,7 +14,6 @@ import dev.weir.broker.service.group.classic.core.ClassicProtocol;
 import dev.weir.broker.service.group.classic.core.ClassicRequest;
 import dev.weir.broker.service.group.classic.core.OpaqueBytes;
 import dev.weir.broker.service.group.core.KafkaMemberFixture.Protocol;
-import dev.weir.common.feature.FeatureLevels;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -37,7 +36,6 @@ class MixedGroupRejoinTest {
 
     @BeforeEach
     void createTopic() {
-        groups.setFeatureLevel(FeatureLevels.KAFKA_COMPATIBILITY_LEVEL);
         groups.createTopic("t", PARTITIONS);
     }
 

@@ -14,7 +14,6 @@ import dev.weir.broker.service.group.classic.core.ClassicRequest.MemberIdentity;
 import dev.weir.broker.service.group.classic.core.ClassicResponse;
 import dev.weir.broker.service.group.core.KafkaMemberFixture.Protocol;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.limits.ResourceOwner;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -42,12 +41,7 @@ class MixedGroupTest {
 
     @BeforeEach
     void createTopics() {
-        createTopics(FeatureLevels.KAFKA_COMPATIBILITY_LEVEL);
-    }
-
-    private void createTopics(int featureLevel) {
         groups = new GroupFixture();
-        groups.setFeatureLevel(featureLevel);
         groups.createTopic("t", PARTITIONS);
         groups.createTopic("u", PARTITIONS);
     }
@@ -281,9 +275,8 @@ class MixedGroupTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"consumer, 1, 8", "connect, 0, 8", "consumer, 0, 7"})
-    void rejectsConsumerIfTheLeaderCannotBeReplaced(String type, int userDataBytes, int level) {
-        createTopics(level);
+    @CsvSource({"consumer, 1", "connect, 0"})
+    void rejectsConsumerIfTheLeaderCannotBeReplaced(String type, int userDataBytes) {
         var classic = add(EAGER, "t");
         classic.protocolType = type;
         classic.userDataBytes = userDataBytes;
@@ -293,13 +286,11 @@ class MixedGroupTest {
         assertThat(classic.owned).hasSize(PARTITIONS);
     }
 
-    @ParameterizedTest
-    @CsvSource({"connect, 8", "consumer, 7"})
-    void rejectsClassicMemberThatCannotShareTheGroup(String type, int level) {
-        createTopics(level);
+    @Test
+    void rejectsClassicMemberThatCannotShareTheGroup() {
         start(CONSUMER, "t");
         var classic = add(EAGER, "t");
-        classic.protocolType = type;
+        classic.protocolType = "connect";
 
         settle();
 

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 
-import dev.weir.api.internal.v1.GroupValue;
 import dev.weir.broker.service.group.classic.core.ClassicMember;
 import dev.weir.broker.service.group.classic.core.ClassicProtocol;
 import dev.weir.broker.service.group.classic.core.Generation;
@@ -22,7 +21,6 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.replica.core.transaction.ProducerIdentity;
 
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -107,21 +105,6 @@ class GroupStateRecordCodecTest {
                 "",
                 false,
                 true);
-    }
-
-    @Test
-    void earlierVersionReadsASupersededOffsetAsTheCommittedOne()
-            throws InvalidProtocolBufferException {
-        var record =
-                new GroupStateRecord.PendingOffsetSaved(
-                        "g",
-                        PARTITION,
-                        Optional.of(new CommittedOffset(9, "", 0)),
-                        List.of(superseded(5)));
-
-        var value = GroupValue.parseFrom(new GroupStateRecordCodec().value(record, 0));
-
-        assertThat(value.getPendingOffset().getPending().getOffset()).isEqualTo(9);
     }
 
     @ParameterizedTest

@@ -11,7 +11,6 @@ import dev.weir.broker.service.schema.model.SchemaKey;
 import dev.weir.broker.service.schema.model.SchemaResolver;
 import dev.weir.broker.service.schema.model.SchemaWorkMemory;
 import dev.weir.broker.service.schema.model.TestWorkMemory;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.schema.InvalidSchemaException;
@@ -46,7 +45,6 @@ public final class InMemorySchemas implements SchemaResolver {
     public final AtomicInteger loads = new AtomicInteger();
     public volatile SchemaWorkMemory workMemory = TestWorkMemory.ofHeap(1L << 30);
     public volatile boolean isAvailable = true;
-    public volatile int featureLevel = FeatureLevels.SCHEMA_REGISTRY_LEVEL;
 
     private final AtomicInteger collections = new AtomicInteger();
     private final Map<SchemaKey, ResolvedSchema> schemas = new ConcurrentHashMap<>();
@@ -76,7 +74,7 @@ public final class InMemorySchemas implements SchemaResolver {
     }
 
     public SchemaDecoders decoders() {
-        return new SchemaDecoders(this, () -> featureLevel);
+        return new SchemaDecoders(this);
     }
 
     public void register(int id, String subject, String avro) {

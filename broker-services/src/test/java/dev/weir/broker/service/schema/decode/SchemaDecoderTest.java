@@ -15,7 +15,6 @@ import dev.weir.broker.service.fetch.model.ResponseRecord;
 import dev.weir.broker.service.fetch.wire.RecordProtos;
 import dev.weir.broker.service.schema.model.SchemaEnvelope;
 import dev.weir.broker.service.schema.model.TestWorkMemory;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.record.Record;
 import dev.weir.record.RecordHeader;
 import dev.weir.schema.SchemaType;
@@ -155,12 +154,8 @@ class SchemaDecoderTest {
     }
 
     @Test
-    void groupFilterSeesRawBytesWithoutARegistryAndDuringAnUpgrade() {
+    void groupFilterSeesRawBytesWithoutARegistry() {
         assertThat(decode(record(KEY, number(1, 7)), GROUP)).isEqualTo(DecodedParts.NONE);
-
-        schemas.featureLevel = FeatureLevels.SCHEMA_REGISTRY_LEVEL - 1;
-        assertThat(schemas.decoders().groupFilterScope(DecodeScope.ALL, "t"))
-                .isEqualTo(DecodeScope.NONE);
     }
 
     @ParameterizedTest

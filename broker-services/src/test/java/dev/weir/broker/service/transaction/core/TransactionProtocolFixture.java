@@ -4,7 +4,6 @@ package dev.weir.broker.service.transaction.core;
 import dev.weir.broker.service.coordinator.runtime.core.CoordinatorTimestamp;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
@@ -156,12 +155,6 @@ final class TransactionProtocolFixture {
         shard.onMetadataChanged(image, time());
         drain();
         return List.copyOf(leaders);
-    }
-
-    void raiseFeatureLevel(int level) {
-        image = image.with(List.of(new FeatureLevelSet(FeatureLevelSet.WEIR_VERSION, level)));
-        shard.onMetadataChanged(image, time());
-        drain();
     }
 
     void deleteTopic() {

@@ -12,7 +12,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
 
 import dev.weir.broker.service.transaction.core.TransactionProtocolFixture.Leader;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.replica.core.transaction.ProducerIdentity;
 import dev.weir.replica.core.transaction.TransactionMessage;
 import dev.weir.replica.core.transaction.TransactionRejection;
@@ -584,7 +583,6 @@ class TransactionProtocolTest {
 
     @Test
     void legacyTransactionsDoNotWaitForAFormerParticipant() {
-        cluster.raiseFeatureLevel(FeatureLevels.KAFKA_COMPATIBILITY_LEVEL);
         var identity = restartWhileFirstLacksACommit();
 
         for (boolean isCommit : List.of(true, false, true)) {
@@ -606,7 +604,6 @@ class TransactionProtocolTest {
 
     @Test
     void formerParticipantAcceptsLegacyWritesOnlyAfterItIsAdded() {
-        cluster.raiseFeatureLevel(FeatureLevels.KAFKA_COMPATIBILITY_LEVEL);
         var identity = restartWhileFirstLacksACommit();
         cluster.add(identity, 1, second);
         first.mayHaveLostRecords = true;
@@ -621,23 +618,6 @@ class TransactionProtocolTest {
 
         assertThat(first.entries).containsExactly("a", "commit", "b", "abort");
         assertThat(cluster.snapshot().state().outcomes().getLast().keepsEpoch()).isTrue();
-    }
-
-    /// A coordinator of an earlier version stores nothing when a client adds a known participant.
-    @Test
-    void formerParticipantStaysCurrentUntilTheUpgradeIsFinalized() {
-        cluster.raiseFeatureLevel(FeatureLevels.RECOVERY_LEVEL);
-        var identity = restartWhileFirstLacksACommit();
-        cluster.add(identity, 1, second);
-        cluster.failOver();
-        cluster.add(identity, 1, second);
-
-        first.isReachable = true;
-        first.produce(identity, "b");
-        cluster.advance(400);
-        cluster.endLegacy(identity, 1, false);
-
-        assertThat(first.entries).containsExactly("a", "commit", "b", "abort");
     }
 
     /// Initializes with a provisional acknowledgement, and then elects an unreachable leader whose

@@ -6,10 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.service.coordinator.runtime.core.CoordinatorImages;
 import dev.weir.broker.service.coordinator.runtime.core.CoordinatorTimestamp;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.replica.core.transaction.ParticipantRegistration;
 import dev.weir.replica.core.transaction.TransactionMessage;
 
@@ -30,13 +28,7 @@ class TransactionalIdTableTest {
             new ShardContext(3, new TransactionSettings(100_000, (short) 5, 1 << 20));
     private final TransactionalIdTable table = new TransactionalIdTable(context);
     private final Random random = new Random(1);
-    private final ClusterImage image =
-            CoordinatorImages.spread("orders", 3, 3)
-                    .with(
-                            List.of(
-                                    new FeatureLevelSet(
-                                            FeatureLevelSet.WEIR_VERSION,
-                                            FeatureLevels.KAFKA_COMPATIBILITY_LEVEL)));
+    private final ClusterImage image = CoordinatorImages.spread("orders", 3, 3);
 
     /// The comparison uses reflection, so it also covers a field that is added later.
     @Test

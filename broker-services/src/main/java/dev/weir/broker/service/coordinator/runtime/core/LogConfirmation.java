@@ -2,7 +2,6 @@
 package dev.weir.broker.service.coordinator.runtime.core;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionState;
 
@@ -36,14 +35,9 @@ public final class LogConfirmation {
     public void onMetadataChanged(ClusterImage image) {
         var state = image.topics().partition(partition).orElse(null);
         if (state != null && state.leaderEpoch() == leaderEpoch) {
-            boolean hasCommittedSinceReopening =
-                    image.featureLevel() >= FeatureLevels.RECOVERY_LEVEL
-                            && lastReplayedEpoch >= state.reopenedEpoch();
+            boolean hasCommittedSinceReopening = lastReplayedEpoch >= state.reopenedEpoch();
             isConfirmed = isConfirmed || hasCommittedSinceReopening || !isAloneWithElr(state);
         }
-        // An upgrade does not set the reopened epoch of an earlier election, so only the level
-        // at the time of the replay counts.
-        lastReplayedEpoch = -1;
     }
 
     /// Returns whether a member of the ELR may still take over with more committed records, or may

@@ -24,14 +24,7 @@ import java.util.stream.Stream;
 /// heap sizes are inferred from the number of replicas that each node reports it can host.
 ///
 /// @param baseBytes the limit of each shard if this node had to hold all shards; at least 1
-/// @param assumedBytes an upper bound on the limit, which applies until the heaps of all nodes that
-///   replicate the topic are known; at most `baseBytes`
-public record ShardMemoryLimit(long baseBytes, long assumedBytes) {
-
-    /// Creates a limit that assumes this node's heap for the nodes that have not reported theirs.
-    public ShardMemoryLimit(long baseBytes) {
-        this(baseBytes, baseBytes);
-    }
+public record ShardMemoryLimit(long baseBytes) {
 
     /// Returns the limit of a shard on its leader, in bytes; at least 1.
     ///
@@ -55,8 +48,8 @@ public record ShardMemoryLimit(long baseBytes, long assumedBytes) {
         int mostReplicas = Math.max(whenReplicated, Collections.max(replicasByNode.values()));
         var limits = replicaLimits(replicasByNode.keySet().stream(), image);
         double bytes = (double) baseBytes;
-        boolean areHeapsKnown = limits.stream().allMatch(OptionalInt::isPresent);
-        if (areHeapsKnown) {
+        // In migrated metadata, a node has no limit until it registers again.
+        if (limits.stream().allMatch(OptionalInt::isPresent)) {
             bytes = Math.clamp(bytes * partitions / mostReplicas, bytes, bytes * maxGrowth);
         }
         var leader = found.partitions().get(partition).leader();
@@ -64,7 +57,7 @@ public record ShardMemoryLimit(long baseBytes, long assumedBytes) {
         if (own.isPresent()) {
             bytes *= (double) smallest(limits).orElse(own.getAsInt()) / own.getAsInt();
         }
-        return Math.max(1, areHeapsKnown ? (long) bytes : Math.min((long) bytes, assumedBytes));
+        return Math.max(1, (long) bytes);
     }
 
     private static List<OptionalInt> replicaLimits(Stream<Integer> nodes, ClusterImage image) {

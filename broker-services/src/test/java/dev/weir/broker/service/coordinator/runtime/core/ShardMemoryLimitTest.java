@@ -33,20 +33,18 @@ class ShardMemoryLimitTest {
             int nodes, int replicationFactor, long expectedBytes) {
         var image = CoordinatorImages.spread("t", nodes, replicationFactor);
 
-        assertThat(new ShardMemoryLimit(900, 300).bytes(100, "t", 0, image))
-                .isEqualTo(expectedBytes);
+        assertThat(new ShardMemoryLimit(900).bytes(100, "t", 0, image)).isEqualTo(expectedBytes);
     }
 
     /// A replica limit of 0 stands for a node that reports none.
     @ParameterizedTest
-    @CsvSource({"40, 40, 1800", "40, 10, 450", "10, 40, 1800", "40, 0, 300", "0, 10, 300"})
+    @CsvSource({"40, 40, 1800", "40, 10, 450", "10, 40, 1800", "40, 0, 900", "0, 10, 900"})
     void limitFollowsTheSmallestHeap(int leaderLimit, int followerLimit, long expectedBytes) {
         var image =
                 CoordinatorImages.spread("t", 6, 3)
                         .with(List.of(registered(1, leaderLimit), registered(2, followerLimit)));
 
-        assertThat(new ShardMemoryLimit(900, 300).bytes(100, "t", 0, image))
-                .isEqualTo(expectedBytes);
+        assertThat(new ShardMemoryLimit(900).bytes(100, "t", 0, image)).isEqualTo(expectedBytes);
     }
 
     private static BrokerRegistered registered(int node, int replicaLimit) {
