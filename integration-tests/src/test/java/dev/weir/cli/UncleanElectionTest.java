@@ -10,6 +10,8 @@ import dev.weir.api.v1.AdminServiceGrpc;
 import dev.weir.api.v1.ElectLeadersRequest;
 import dev.weir.api.v1.ElectionType;
 import dev.weir.broker.TestCluster;
+import dev.weir.broker.TestShareMember;
+import dev.weir.broker.TestShareMember.Received;
 import dev.weir.broker.foundation.config.Listener;
 import dev.weir.client.AdminResults;
 import dev.weir.client.ConnectionConfig;
@@ -22,6 +24,7 @@ import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.WeirClient;
 import dev.weir.testkit.Await;
+import dev.weir.testkit.FileTrees;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
@@ -41,7 +44,6 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -317,17 +319,17 @@ class UncleanElectionTest {
     }
 
     @Test
-    void recreatedShareGroupRepeatsRecordsUntilTheLossIsAcknowledged() throws Exception {
+    void kafkaShareConsumersOfARecreatedGroupWaitUntilTheLossIsAcknowledged() throws Exception {
         var bootstrap = operator.address(1, Listener.CLIENT).toString();
         try (var admin = Admin.create(Map.<String, Object>of("bootstrap.servers", bootstrap))) {
             produce(3);
             startShareGroupAtEarliest(admin);
-            assertThat(acceptThrough(2, true)).containsExactly(0L, 1L, 2L);
+            assertThat(acceptThrough(2)).containsExactly(0L, 1L, 2L);
             operator.awaitHealthyExceptFor("TOO_FEW_VOTERS");
             cluster.stop(3);
             awaitExplanation("in sync 2 of");
             produce(2);
-            assertThat(acceptThrough(4, true)).containsExactly(3L, 4L);
+            assertThat(acceptThrough(4)).containsExactly(3L, 4L);
             admin.deleteShareGroups(List.of("workers")).all().get();
             startShareGroupAtEarliest(admin);
         }
@@ -337,18 +339,63 @@ class UncleanElectionTest {
         operator.run(ELECT + " --yes").succeeded();
 
         produce(3);
-        var committed = acceptThrough(5, true);
-        assertThat(committed).containsOnly(0L, 1L, 2L, 3L, 4L, 5L);
-        assertThat(Collections.frequency(committed, 0L)).isGreaterThan(25);
-        produce(3);
-        var polled = acceptThrough(8, false);
-        assertThat(polled).containsOnly(6L, 7L, 8L);
-        assertThat(Collections.frequency(polled, 6L)).isGreaterThan(25);
+        try (var consumer = shareConsumer();
+                var client = WeirClient.connect(cluster.bootstrap())) {
+            Await.repeatUntil(
+                    "the group has read ahead",
+                    Await.TIMEOUT,
+                    () -> hasScanned(client, 6),
+                    () -> assertThat(consumer.poll(Duration.ofMillis(50))).isEmpty());
+            assertThat(consumer.poll(Duration.ofMillis(500))).isEmpty();
+        }
 
         operator.run("cluster acknowledge-loss --yes").succeeded();
-        cluster.awaitMetadataSync();
+        assertThat(acceptThrough(5)).containsExactly(0L, 1L, 2L, 3L, 4L, 5L);
+    }
+
+    /// A copy of a running node has the record of its last start, so its restore looks like a
+    /// crash.
+    @Test
+    void shareGroupRecordsALossThatTheControllerCannotSee(@TempDir Path copy) throws Exception {
+        operator.run("cluster reassign t --partition 0 --to 3 --wait").succeeded();
+        var bootstrap = operator.address(1, Listener.CLIENT).toString();
+        try (var admin = Admin.create(Map.<String, Object>of("bootstrap.servers", bootstrap))) {
+            startShareGroupAtEarliest(admin);
+        }
+        produce(1);
+        assertThat(acceptThrough(0)).containsExactly(0L);
+        var directory = cluster.config(3).dataDir();
+        FileTrees.copy(directory, copy);
+        produce(2);
+        assertThat(acceptThrough(2)).containsExactly(1L, 2L);
+
+        cluster.stop(3);
+        FileTrees.copy(copy, directory);
+        cluster.start(3);
         produce(3);
-        assertThat(acceptThrough(11, true)).containsExactly(9L, 10L, 11L);
+
+        try (var member = new TestShareMember(cluster.node(1), "workers", "t")) {
+            assertThat(member.receive(3)).extracting(Received::offset).containsExactly(1L, 2L, 3L);
+        }
+        assertThat(explain()).contains("POSSIBLE_DATA_LOSS");
+    }
+
+    private static boolean hasScanned(WeirClient client, long endOffset) {
+        var groups = client.admin().shareGroups();
+        return groups.list().getGroupsCount() > 0
+                && groups.describe("workers").getPartitionsList().stream()
+                        .anyMatch(partition -> partition.getAvailable() == endOffset);
+    }
+
+    private KafkaShareConsumer<byte[], byte[]> shareConsumer() {
+        var config = new HashMap<String, Object>();
+        config.put("bootstrap.servers", operator.address(1, Listener.CLIENT).toString());
+        config.put("group.id", "workers");
+        config.put("fetch.max.wait.ms", 50);
+        var deserializer = new ByteArrayDeserializer();
+        var consumer = new KafkaShareConsumer<>(config, deserializer, deserializer);
+        consumer.subscribe(List.of("t"));
+        return consumer;
     }
 
     private void startShareGroupAtEarliest(Admin admin) throws Exception {
@@ -361,24 +408,16 @@ class UncleanElectionTest {
 
     /// Runs a new Kafka share consumer until it has received `lastOffset` and the group has
     /// confirmed the acceptance of all its records. Returns the offset of each delivery.
-    ///
-    /// @param commits whether to commit after each poll, instead of acknowledging with the next one
-    private List<Long> acceptThrough(long lastOffset, boolean commits) {
-        var config = new HashMap<String, Object>();
-        config.put("bootstrap.servers", operator.address(1, Listener.CLIENT).toString());
-        config.put("group.id", "workers");
-        config.put("fetch.max.wait.ms", 50);
+    private List<Long> acceptThrough(long lastOffset) {
         var received = new ArrayList<Long>();
         var accepted = new HashSet<Long>();
-        var deserializer = new ByteArrayDeserializer();
-        try (var consumer = new KafkaShareConsumer<>(config, deserializer, deserializer)) {
+        try (var consumer = shareConsumer()) {
             consumer.setAcknowledgementCommitCallback(
                     (offsets, error) -> {
                         if (error == null) {
                             offsets.values().forEach(accepted::addAll);
                         }
                     });
-            consumer.subscribe(List.of("t"));
             Await.repeatUntil(
                     "the acceptance of offset " + lastOffset,
                     Await.TIMEOUT,
@@ -387,9 +426,7 @@ class UncleanElectionTest {
                         for (var record : consumer.poll(Duration.ofMillis(50))) {
                             received.add(record.offset());
                         }
-                        if (commits) {
-                            consumer.commitSync();
-                        }
+                        consumer.commitSync();
                     });
         }
         return received;

@@ -20,6 +20,7 @@ final class ShareCounters extends CoordinatorCounters {
     long deadLetters;
     long failedCopies;
     long truncations;
+    long reportedLosses;
     long gaps;
     long resets;
     long lockLimits;
@@ -43,6 +44,7 @@ final class ShareCounters extends CoordinatorCounters {
         requireNonZero(missing, "dead letter", deadLetters);
         requireNonZero(missing, "failed copy of a dead letter", failedCopies);
         requireNonZero(missing, "truncation", truncations);
+        requireNonZero(missing, "loss that the group has reported", reportedLosses);
         requireNonZero(missing, "acquired record that was removed", gaps);
         requireNonZero(missing, "reset", resets);
         requireNonZero(missing, "pause at the lock limit", lockLimits);

@@ -175,61 +175,34 @@ final class ShareMutations {
                             "log = header.log();",
                             "log = LogVersion.inEpoch(validatedEpoch);"),
                     inShare(
-                                    "trusts all members after a truncation",
-                                    "REPLACED",
-                                    "UnverifiedMembers",
-                                    "abandoned = abandoned.afterLoss();",
-                                    "")
-                            .withLikelySeed(27),
+                            "serves Kafka's consumers during an unacknowledged loss",
+                            "REPLACED",
+                            "LossHold",
+                            "partition.hasUnacknowledgedLoss()",
+                            "false"),
                     inShare(
-                                    "applies an unverified member's first acknowledgement",
-                                    "REPLACED",
-                                    "UnverifiedMembers",
-                                    "acknowledged.stream().allMatch(record -> isConfirmed(record,"
-                                            + " type))",
-                                    "true")
-                            .withLikelySeed(20),
-                    inShare(
-                                    "forgets unverified members in a failover",
-                                    "REPLACED",
-                                    "UnverifiedMembers",
-                                    "abandoned = header.abandoned();",
-                                    "abandoned = AbandonedDeliveries.UNTRACKED.trackedFrom(0);")
-                            .withLikelySeed(27),
-                    inShare(
-                                    "trusts the bounds of a group that was deleted",
-                                    "REPLACED",
-                                    "UnverifiedMembers",
-                                    "offset < abandoned.untrackedEndOffset()",
-                                    "false")
-                            .withLikelySeed(28),
-                    inShare(
-                                    "trusts the bounds in a truncated offsets log",
-                                    "REPLACED",
-                                    "ShareContext",
-                                    "hasUnacknowledgedLoss(host.statePartition())",
-                                    "false")
-                            .withLikelySeed(177),
-                    inShare(
-                                    "assumes that a consumer holds a forgotten delivery only once",
-                                    "REPLACED",
-                                    "UnverifiedMembers",
-                                    "? highest",
-                                    "? Math.max(1, abandoned.maxLateAcknowledgements(offset))")
-                            .withLikelySeed(261),
-                    inShare(
-                                    "counts a repetition as a delivery",
-                                    "COUNT",
-                                    "UnverifiedMembers",
-                                    "refused.countRefusal();",
-                                    "refused.countRefusal(); record.deliveryCount = Math.max(2,"
-                                            + " record.deliveryCount);")
-                            .withLikelySeed(1),
-                    inShare(
-                            "never verifies a member",
+                            "makes gRPC members wait for the acknowledgement of a loss",
                             "STUCK",
                             "PartitionDeliveries",
-                            "unverified.onRepeated(holder, repeated);",
+                            "return holder.id.isKafka() &&",
+                            "return"),
+                    inShare(
+                            "keeps Kafka's consumers waiting after the acknowledgement",
+                            "STUCK",
+                            "LossHold",
+                            "partition.hasUnacknowledgedLoss()",
+                            "partition.uncleanEpoch() > 0"),
+                    inShare(
+                            "rewinds after an unrecorded loss without reporting it",
+                            "REPLACED",
+                            "SharePartition",
+                            "validation.provesUnrecordedLoss(version, nextOffset)",
+                            "false"),
+                    inShare(
+                            "waits for a loss to be recorded that it does not report",
+                            "STUCK",
+                            "SharePartition",
+                            "context.host.run(new ShareTask.ReportLoss(context.group, id));",
                             ""),
                     inShare(
                             "skips the records that it has read ahead and dropped",

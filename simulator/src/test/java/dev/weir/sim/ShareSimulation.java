@@ -38,7 +38,8 @@ import java.util.stream.Collectors;
 /// [ShareInvariantChecker] checks the delivery guarantees. This class checks two more invariants:
 ///
 /// - `STUCK`: after the last fault, the group finishes all records. It then delivers new ones
-///   without waiting for a timeout, and a further failover brings none back.
+///   without waiting for a timeout, and a further failover brings none back. Only a group of Kafka
+///   consumers may wait for an operator to acknowledge a loss.
 /// - `MEMORY`: a coordinator that closes has released exactly the memory that it charged.
 final class ShareSimulation extends CoordinatorSimulation {
 
@@ -168,11 +169,14 @@ final class ShareSimulation extends CoordinatorSimulation {
     }
 
     private boolean finishes() {
-        if (!isFinishedAfter(RECOVERY_MS)) {
+        boolean isFinished = isFinishedAfter(RECOVERY_MS);
+        boolean mayWait =
+                plan.hasUncleanElections() && sessions.stream().allMatch(SimShareSession::isKafka);
+        // No worker holds a lost record any more, so none has to be restarted.
+        metadata().acknowledgeLosses();
+        if (!isFinished && !(mayWait && isFinishedAfter(RECOVERY_MS))) {
             return false;
         }
-        // No worker holds a lost record any more.
-        metadata().acknowledgeLosses();
         partitions.forEach(partition -> partition.append(2));
         if (!isFinishedAfter(DELIVERY_MS)) {
             return false;
@@ -286,6 +290,24 @@ final class ShareSimulation extends CoordinatorSimulation {
         history.rollBack(checkpoint.historySize());
         metadata().lead(randomNode().id(), !isDeletion);
         sessions.forEach(SimShareSession::joinAsNew);
+    }
+
+    /// Often has an operator restart Kafka's consumers and acknowledge the losses soon.
+    void onLossRecorded() {
+        if (engine.chance(600)) {
+            engine.schedule(engine.nextInt(2_000), "acknowledge", this::acknowledgeLosses);
+        }
+    }
+
+    private void acknowledgeLosses() {
+        if (isFaulty()) {
+            for (int i = 0; i < sessions.size(); i++) {
+                if (sessions.get(i).isKafka()) {
+                    replaceSession(i, Optional.of(SessionEnd.STOPPED), true);
+                }
+            }
+            metadata().acknowledgeLosses();
+        }
     }
 
     void configure(ConfigKey key, Object value) {
@@ -420,6 +442,10 @@ final class ShareSimulation extends CoordinatorSimulation {
             case ShareTask.CopyDeadLetters task -> {
                 committedCopies.add(task);
                 send(node, runId, () -> report.accept(copy(task)));
+            }
+            case ShareTask.ReportLoss(_, var id) -> {
+                counters.reportedLosses++;
+                send(node, runId, partition(id)::recordLoss);
             }
         }
     }

@@ -63,6 +63,7 @@ final class SimSharePartition {
     }
 
     private static final int RECORD_BYTES = 100;
+    private static final int NO_EPOCH = Integer.MAX_VALUE;
 
     private final ShareSimulation simulation;
     private final SimulationEngine engine;
@@ -78,6 +79,11 @@ final class SimSharePartition {
     private int epoch;
     private int uncleanEpoch;
     private long firstUncleanElectionMs = Long.MAX_VALUE;
+
+    /// The epoch and the offset of the first loss that the metadata lacks, if there is one.
+    private int hiddenLossEpoch = NO_EPOCH;
+
+    private long hiddenLossOffset = Long.MAX_VALUE;
     private long startOffset;
     private long endOffset;
     private boolean hasLeader = true;
@@ -162,9 +168,17 @@ final class SimSharePartition {
         announce(findsLeader);
     }
 
-    /// Elects a leader that lacks the end of the log. It often reuses the lost offsets at once.
+    /// Elects a leader that lacks the end of the log. It often reuses the lost offsets at once, and
+    /// sometimes the controller takes the election for a clean one.
     void electUncleanly(int lostOffsets) {
-        startUncleanEpoch(Math.max(startOffset, endOffset - lostOffsets));
+        long commonOffset = Math.max(startOffset, endOffset - lostOffsets);
+        startEpochAt(commonOffset);
+        if (engine.chance(300)) {
+            hiddenLossEpoch = Math.min(hiddenLossEpoch, epoch);
+            hiddenLossOffset = Math.min(hiddenLossOffset, commonOffset);
+        } else {
+            markEpochUnclean();
+        }
         if (engine.chance(700)) {
             write(epoch, 0, 10);
         }
@@ -180,7 +194,8 @@ final class SimSharePartition {
             long commonOffset = entries.getLast().startOffset();
             if (commonOffset >= startOffset
                     && epochEndOffsets.getOrDefault(formerEpoch, 0L) == commonOffset) {
-                startUncleanEpoch(commonOffset);
+                startEpochAt(commonOffset);
+                markEpochUnclean();
                 write(formerEpoch, 0, engine.pick(1, 10));
                 announce(true);
                 return;
@@ -189,8 +204,24 @@ final class SimSharePartition {
         elect(true);
     }
 
-    private void startUncleanEpoch(long commonOffset) {
-        uncleanEpoch = ++epoch;
+    /// Does what the controller does when the group reports a loss.
+    void recordLoss() {
+        if (hasLeader && uncleanEpoch < epoch) {
+            epoch++;
+            markEpochUnclean();
+            announce(true);
+        }
+    }
+
+    private void markEpochUnclean() {
+        uncleanEpoch = epoch;
+        hiddenLossEpoch = NO_EPOCH;
+        hiddenLossOffset = Long.MAX_VALUE;
+        simulation.onLossRecorded();
+    }
+
+    private void startEpochAt(long commonOffset) {
+        epoch++;
         firstUncleanElectionMs = Math.min(firstUncleanElectionMs, engine.nowMs());
         endOffset = commonOffset;
         epochs = epochs.truncateFromEnd(endOffset);
@@ -254,17 +285,20 @@ final class SimSharePartition {
     }
 
     private void completeWaitingScans() {
-        waitingScans.forEach(Runnable::run);
+        var due = List.copyOf(waitingScans);
         waitingScans.clear();
+        due.forEach(Runnable::run);
     }
 
     private ScanOutcome outcomeOf(ScanQuery query) {
         if (!hasLeader) {
             return new ScanOutcome.Failed("the partition has no leader");
         }
+        if (cannotFindHiddenLoss(query)) {
+            recordLoss();
+        }
         if (query.start().isPresent()) {
-            return new ScanOutcome.Summary(List.of(), startOffset, startOffset, version())
-                    .withLogEndOffset(endOffset);
+            return new ScanOutcome.Summary(List.of(), startOffset, startOffset, version());
         }
         long validEndOffset =
                 query.log().commonEndOffset(epoch, startOffset, this::endOfEpoch, _ -> true);
@@ -272,8 +306,15 @@ final class SimSharePartition {
             simulation.counters().truncations++;
             return new ScanOutcome.Truncated(validEndOffset, version());
         }
-        var summary = summarize(query);
-        return query.log().isReportedIn(epoch) ? summary : summary.withLogEndOffset(endOffset);
+        return summarize(query);
+    }
+
+    /// Returns whether the group has no evidence of a loss that the metadata lacks. Weir makes no
+    /// promise for such a loss, so the model does not keep it hidden.
+    private boolean cannotFindHiddenLoss(ScanQuery query) {
+        return hiddenLossEpoch != NO_EPOCH
+                && query.leaderEpoch() < hiddenLossEpoch
+                && (query.leaderEpoch() < 0 || query.offset() <= hiddenLossOffset);
     }
 
     private LogVersion version() {

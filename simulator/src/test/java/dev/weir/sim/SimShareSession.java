@@ -232,7 +232,7 @@ final class SimShareSession {
     }
 
     /// Returns whether the worker processes one response after the other, and prefetches only one.
-    /// Kafka's consumers always do, but the group may rely on that only after an unclean election.
+    /// That is how Kafka's consumers send late acknowledgements after an unclean election.
     private boolean isSequential() {
         return id.isKafka() && simulation.plan().hasUncleanElections();
     }
@@ -269,9 +269,6 @@ final class SimShareSession {
         var abandoned = new TreeSet<TopicIdPartition>();
         if (id.isKafka() && simulation.isFaulty() && engine.chance(20)) {
             abandoned.add(simulation.randomPartition().id());
-        }
-        if (stall != null) {
-            stall.partitionToAbandon().ifPresent(abandoned::add);
         }
         var poll =
                 new ShareEvent.Poll(

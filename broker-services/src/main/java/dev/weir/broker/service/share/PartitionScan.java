@@ -108,11 +108,7 @@ final class PartitionScan {
         if (query.log().isReportedIn(log.leaderEpoch())) {
             return read(log, query.log());
         }
-        var tail = readTail(log.leaderEpoch());
-        var outcome = validateAndRead(log, tail);
-        return outcome instanceof ScanOutcome.Summary summary
-                ? summary.withLogEndOffset(tail.endOffset())
-                : outcome;
+        return validateAndRead(log, readTail(log.leaderEpoch()));
     }
 
     private ScanOutcome validateAndRead(ListOffsetsOutcome.Found log, LogTail tail) {

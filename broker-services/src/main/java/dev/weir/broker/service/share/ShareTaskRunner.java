@@ -11,8 +11,13 @@ import dev.weir.broker.service.group.share.core.ShareTask;
 import dev.weir.broker.service.share.model.DeadLetterService;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.limits.ResourceOwner;
+import dev.weir.metadata.controller.core.ControllerCommand.ElectLeaders;
+import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
 
+import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -24,6 +29,8 @@ public final class ShareTaskRunner {
 
     /// How often an idle partition is scanned if the scan may not wait at the leader.
     private static final long SCAN_INTERVAL_MS = 5_000;
+
+    private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(5);
 
     private record ScanKey(String group, TopicIdPartition partition)
             implements Comparable<ScanKey> {
@@ -63,7 +70,14 @@ public final class ShareTaskRunner {
                                 .copy(copy)
                                 .thenAccept(copied -> report(copy, ResourceOwner.SYSTEM, copied));
             }
+            case ShareTask.ReportLoss loss -> reportLoss(loss.partition());
         }
+    }
+
+    /// Ignores the outcome, because the group repeats the task until the metadata has the loss.
+    private void reportLoss(TopicIdPartition partition) {
+        var command = new ElectLeaders(new TreeSet<>(Set.of(partition)), ElectionKind.RECORD_LOSS);
+        var _ = groups.router().metadata().gateway().submit(command, REPORT_TIMEOUT);
     }
 
     private void scan(ShareTask.Scan task) {

@@ -112,8 +112,7 @@ public final class GroupCoordinatorShard
         this.memory = memory;
         this.settings = settings;
         this.shareGroups =
-                new ShareGroupTable(
-                        memory, disk, () -> pending, () -> image, partition, leaderEpoch);
+                new ShareGroupTable(memory, disk, () -> pending, () -> image, leaderEpoch);
     }
 
     @Override

@@ -12,7 +12,6 @@ import dev.weir.broker.service.group.share.core.ShareRecord;
 import dev.weir.broker.service.group.share.core.ShareResult;
 import dev.weir.broker.service.group.share.core.ShareTask;
 import dev.weir.broker.service.group.share.core.StoredShareGroup;
-import dev.weir.common.TopicIdPartition;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.metadata.image.ClusterImage;
 
@@ -47,7 +46,6 @@ final class ShareGroupTable {
     private final GroupDiskBudget disk;
     private final Supplier<CoordinatorResult> result;
     private final Supplier<ClusterImage> image;
-    private final TopicIdPartition partition;
     private final SortedMap<String, HostedGroup> groups = new TreeMap<>();
     private final SortedSet<String> dirtyGroups = new TreeSet<>();
     private final DeadlineIndex deadlines = new DeadlineIndex();
@@ -70,13 +68,11 @@ final class ShareGroupTable {
             GroupDiskBudget disk,
             Supplier<CoordinatorResult> result,
             Supplier<ClusterImage> image,
-            TopicIdPartition partition,
             int leaderEpoch) {
         this.memory = memory;
         this.disk = disk;
         this.result = result;
         this.image = image;
-        this.partition = partition;
         this.lastTaskId = (long) leaderEpoch << Integer.SIZE;
     }
 
@@ -282,11 +278,6 @@ final class ShareGroupTable {
         @Override
         public ClusterImage image() {
             return image.get();
-        }
-
-        @Override
-        public TopicIdPartition statePartition() {
-            return partition;
         }
 
         @Override

@@ -9,7 +9,6 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import dev.weir.api.internal.v1.GroupPartitionKey;
 import dev.weir.api.internal.v1.ShareStateKey;
 import dev.weir.api.internal.v1.ShareStateValue;
-import dev.weir.broker.service.group.share.core.AbandonedDeliveries;
 import dev.weir.broker.service.group.share.core.ResendPosition;
 import dev.weir.broker.service.group.share.core.ScanOutcome;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.Totals;
@@ -83,14 +82,6 @@ final class ShareRecordCodec {
                                     .setNextOffset(header.nextOffset())
                                     .setLeaderEpoch(header.leaderEpoch())
                                     .setLog(LogVersionCodec.encode(header.log()))
-                                    .setLastLoss(header.abandoned().followsLoss() ? 1 : 0)
-                                    .setUntrackedEndOffset(header.abandoned().untrackedEndOffset())
-                                    .setAbandonedEndOffset(header.abandoned().endOffset())
-                                    .setAmbiguousEndOffset(header.abandoned().ambiguousEndOffset())
-                                    .setRecentAbandonedPerOffset(
-                                            header.abandoned().recentPerOffset())
-                                    .setEarlierAbandonedPerOffset(
-                                            header.abandoned().earlierPerOffset())
                                     .setOrdered(header.isOrdered())
                                     .setAccepted(header.totals().accepted())
                                     .setRedelivered(header.totals().redelivered())
@@ -119,8 +110,7 @@ final class ShareRecordCodec {
                             .setUndecided(run.isUndecided())
                             .addAllKeyHashes(run.keyHashes())
                             .setDeliveries(range.deliveryCount())
-                            .setReturns(range.returns())
-                            .setRefusals(range.refusals());
+                            .setReturns(range.returns());
             switch (range.status()) {
                 case Status.Waiting _ -> {}
                 case Status.Acquired lock ->
@@ -223,15 +213,6 @@ final class ShareRecordCodec {
                 header.getNextOffset(),
                 header.getLeaderEpoch(),
                 LogVersionCodec.decode(header.hasLog(), header.getLog(), header.getLeaderEpoch()),
-                new AbandonedDeliveries(
-                        header.getAbandonedEndOffset(),
-                        header.getAmbiguousEndOffset(),
-                        header.getRecentAbandonedPerOffset(),
-                        header.getEarlierAbandonedPerOffset(),
-                        header.hasUntrackedEndOffset()
-                                ? header.getUntrackedEndOffset()
-                                : Long.MAX_VALUE,
-                        header.getLastLoss() > 0),
                 header.getOrdered(),
                 totals,
                 header.getLastRemovalMs(),
@@ -267,12 +248,7 @@ final class ShareRecordCodec {
                         case ARCHIVE_REASON -> new Status.Archiving(range.getArchiveReason());
                     };
             ranges.add(
-                    new ShareRecord.Range(
-                            run,
-                            range.getDeliveries(),
-                            range.getReturns(),
-                            range.getRefusals(),
-                            status));
+                    new ShareRecord.Range(run, range.getDeliveries(), range.getReturns(), status));
             endOffset = run.firstOffset() + run.count();
         }
         return ranges;

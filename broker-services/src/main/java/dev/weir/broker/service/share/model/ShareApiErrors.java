@@ -23,8 +23,8 @@ public final class ShareApiErrors {
                         + " renew them; acknowledge each delivery once, within"
                         + " share.record.lock.duration.ms"
                         + (acknowledgement.deliveryCount() == 0
-                                ? ". After an unclean election, the first acknowledgement also"
-                                        + " fails, and its records are delivered again"
+                                ? ". It also fails while the partition has an unacknowledged"
+                                        + " loss of records; see 'weir cluster health'"
                                 : ""));
     }
 

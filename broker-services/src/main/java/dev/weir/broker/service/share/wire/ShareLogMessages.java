@@ -24,7 +24,6 @@ import dev.weir.replica.core.fetch.OffsetQuery;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Optional;
-import java.util.OptionalLong;
 
 /// Converts the scans and reads of share groups to and from the messages between nodes. Stateless.
 public final class ShareLogMessages {
@@ -76,7 +75,6 @@ public final class ShareLogMessages {
                     .build();
         }
         var summary = (ScanOutcome.Summary) outcome;
-        summary.logEndOffset().ifPresent(message::setLogEndOffset);
         for (var run : summary.runs()) {
             message.addRuns(
                     ShareRunMessage.newBuilder()
@@ -164,13 +162,7 @@ public final class ShareLogMessages {
                             run.getUndecided()));
         }
         return new ScanOutcome.Summary(
-                runs,
-                message.getNextOffset(),
-                message.getLogStartOffset(),
-                log,
-                message.hasLogEndOffset()
-                        ? OptionalLong.of(message.getLogEndOffset())
-                        : OptionalLong.empty());
+                runs, message.getNextOffset(), message.getLogStartOffset(), log);
     }
 
     static PartitionBatches decode(ShareReadResponse message) {

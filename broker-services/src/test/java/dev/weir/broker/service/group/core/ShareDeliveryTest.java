@@ -304,8 +304,7 @@ class ShareDeliveryTest {
         group.append(10, 1);
         first.acquire(6);
         group.answersScans = false;
-        group.keys.subList(4, 10).clear();
-        group.changeLeader();
+        group.electUncleanly(4, 0);
         assertThat(second.acquire(10)).isEmpty();
 
         group.answersScans = true;

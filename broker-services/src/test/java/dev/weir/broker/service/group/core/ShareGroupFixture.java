@@ -30,6 +30,7 @@ import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
+import dev.weir.metadata.record.ReplicasChanged;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.replica.core.fetch.OffsetQuery;
 import dev.weir.replica.core.replication.LogTail;
@@ -63,6 +64,8 @@ final class ShareGroupFixture {
     final List<Long> keys = new ArrayList<>();
 
     final List<ShareTask.CopyDeadLetters> copies = new ArrayList<>();
+
+    final List<ShareTask.ReportLoss> lossReports = new ArrayList<>();
 
     /// The scans that have no outcome yet.
     final Map<TopicIdPartition, ShareTask.Scan> scans = new TreeMap<>();
@@ -219,11 +222,43 @@ final class ShareGroupFixture {
     /// Elects a leader that has the records below `commonOffset`, followed by `ownRecords` others
     /// of the same leader epoch.
     void electUncleanly(int commonOffset, int ownRecords) {
+        uncleanEpoch = leaderEpoch + 1;
+        electUnnoticed(commonOffset, ownRecords);
+    }
+
+    /// Like [#electUncleanly], but the metadata shows a clean election.
+    void electUnnoticed(int commonOffset, int ownRecords) {
         keys.subList(commonOffset, keys.size()).clear();
         keys.addAll(Collections.nCopies(ownRecords, 1L));
         epochs = epochs.truncateFromEnd(commonOffset);
+        changeLeader();
+    }
+
+    /// Gives the first partition a second replica, which stays out of sync.
+    void addLaggingReplica() {
+        var state =
+                PartitionState.builder(List.of(1, 2), List.of(new UUID(0, 1), new UUID(0, 2)))
+                        .isr(List.of(1))
+                        .leaderEpoch(leaderEpoch)
+                        .partitionEpoch(++partitionEpoch)
+                        .build();
+        apply(new ReplicasChanged(PARTITION.topicId(), 0, state));
+    }
+
+    /// Does what the controller does for a [ShareTask.ReportLoss].
+    void recordLoss() {
         uncleanEpoch = leaderEpoch + 1;
         changeLeader();
+    }
+
+    /// Removes an epoch from the leader's history, as in a copy of a log whose records of that
+    /// epoch were all compacted.
+    void forgetEpoch(int epoch) {
+        epochs =
+                new LeaderEpochHistory(
+                        epochs.entries().stream()
+                                .filter(each -> each.leaderEpoch() != epoch)
+                                .toList());
     }
 
     /// Elects a coordinator that has only the first records of the group's log.
@@ -359,6 +394,7 @@ final class ShareGroupFixture {
                 switch (task) {
                     case ShareTask.Scan scan -> scans.put(scan.query().partition(), scan);
                     case ShareTask.CopyDeadLetters copy -> copies.add(copy);
+                    case ShareTask.ReportLoss report -> lossReports.add(report);
                 }
             }
         }
@@ -400,9 +436,6 @@ final class ShareGroupFixture {
             runs.add(new ScanOutcome.Run(offset, end - offset, 10, true, hashes));
             offset = end;
         }
-        var summary = new ScanOutcome.Summary(runs, offset, logStartOffset, log);
-        return query.log().isReportedIn(leaderEpoch)
-                ? summary
-                : summary.withLogEndOffset(keys.size());
+        return new ScanOutcome.Summary(runs, offset, logStartOffset, log);
     }
 }

@@ -6,7 +6,6 @@ import static dev.weir.broker.service.group.core.ShareGroupFixture.PARTITION;
 import static dev.weir.broker.service.group.core.ShareGroupFixture.demand;
 import static dev.weir.broker.service.group.core.ShareGroupFixture.heartbeat;
 import static dev.weir.broker.service.group.share.core.Acknowledgement.Type.ACCEPT;
-import static dev.weir.broker.service.group.share.core.Acknowledgement.Type.RELEASE;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -16,6 +15,8 @@ import dev.weir.broker.service.group.share.core.LogVersion;
 import dev.weir.broker.service.group.share.core.ShareDemand;
 import dev.weir.broker.service.group.share.core.ShareEvent;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.Limit;
+import dev.weir.broker.service.group.share.core.ShareResult;
+import dev.weir.broker.service.group.share.core.ShareTask;
 import dev.weir.common.RecoveredLeaderEpochs;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.epoch.LeaderEpochHistory.EpochEnd;
@@ -25,11 +26,7 @@ import dev.weir.metadata.record.TopicCreated;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.List;
 import java.util.Map;
@@ -37,12 +34,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.stream.Stream;
 
 /// Tests that a share group skips no record that has taken the offset of a lost one.
 class ShareTruncationTest {
-
-    private static final int MAX_COPIES = 25;
 
     /// The ways in which a group loses its knowledge of deliveries.
     enum StateLoss {
@@ -57,172 +51,82 @@ class ShareTruncationTest {
     private final ShareGroupFixture.Session kafka = group.kafkaSession();
 
     @Test
-    void lateAcknowledgementInAnotherSessionDoesNotFinishTheReplacement() {
+    void kafkaConsumersWaitUntilTheLossIsAcknowledged() {
         acquireOffsetOne();
-        kafka.close();
+
         replaceOffsetOne();
+
+        assertThat(kafka.acquire(10)).isEmpty();
+        assertThat(kafka.tryAcknowledge(ACCEPT, 1, 1)).isFalse();
+        group.advance(86_400_000);
         group.failOver();
-        for (int i = 0; i < 10; i++) {
-            group.advance(LOCK_MS);
-            group.call(heartbeat(1));
-        }
-
-        assertOnlySecondAcknowledgementCounts(group.kafkaSession());
+        assertKafkaConsumersWaitFor(() -> group.acknowledgeLoss(PARTITION));
     }
 
     @Test
-    void abandonedPrefetchesDuringVerificationDoNotExhaustTheAttempts() {
-        group.configure("share.delivery.count.limit", 5);
-        loseStateAfterElection(StateLoss.DELETED_GROUP);
-
-        for (int i = 0; i <= MAX_COPIES; i++) {
-            assertThat(acquireAndClose()).isOne();
-            pollOnce("none");
-        }
-
-        assertThat(group.state().totals().accepted()).isOne();
-    }
-
-    @Test
-    void recordThatUnverifiedMembersAlwaysAbandonIsGivenUp() {
-        loseStateAfterElection(StateLoss.DELETED_GROUP);
-        int deliveryLimit = 5;
-        group.configure("share.delivery.count.limit", deliveryLimit);
-
-        for (int i = 0; i < deliveryLimit * (MAX_COPIES + 1); i++) {
-            assertThat(acquireAndClose()).isOne();
-        }
-
-        assertThat(acquireAndClose()).isEqualTo(2);
-    }
-
-    @Test
-    void retriedAcknowledgementDoesNotVerifyItsMember() {
+    void grpcMembersContinueDuringTheHold() {
         acquireOffsetOne();
-        replaceOffsetOne();
-        kafka.acquire(1);
-        long received = kafka.receivedSequence;
 
-        for (var demand : List.of(ShareDemand.NONE, demand(1, false), demand(1, false))) {
-            kafka.receivedSequence = received;
-            assertThat(
-                            kafka.poll(demand, false, Acknowledgement.of(PARTITION, 1, 1, ACCEPT))
-                                    .refused())
-                    .containsExactly(0);
-        }
-    }
-
-    @Test
-    void memberThatWasRemovedDuringTheElectionIsUnverified() {
-        acquireOffsetOne();
-        group.advance(45_000);
         replaceOffsetOne();
 
-        assertThat(group.errorOf(heartbeat(1))).isEqualTo(GroupError.UNKNOWN_MEMBER);
-        group.call(heartbeat(0));
-
-        assertOnlySecondAcknowledgementCounts(kafka);
+        assertThat(grpc.acquire(10)).containsExactly(new AcquiredRange(1, 5, 1));
+        grpc.acknowledge(ACCEPT, 1, 5);
     }
 
-    static Stream<Arguments> stateLosses() {
-        var cases = Stream.<Arguments>builder();
-        for (var loss : StateLoss.values()) {
-            for (boolean precedesElection : List.of(true, false)) {
-                cases.add(Arguments.of(loss, precedesElection, 2, false));
-                cases.add(Arguments.of(loss, precedesElection, 1, true));
-            }
-        }
-        return cases.build();
+    @Test
+    void holdAffectsOnlyThePartitionWithTheLoss() {
+        acquireOffsetOne();
+        replaceOffsetOne();
+        var intact = ShareGroupFixture.newPartition(1).state().toBuilder().leaderEpoch(1).build();
+        group.apply(new PartitionCreated(PARTITION.topicId(), 1, intact));
+        group.call(new ShareEvent.Await(kafka.id, demand(20, false), 0));
+
+        assertThat(kafka.poll(demand(20, false), false).acquired())
+                .extracting(each -> each.partition().partition())
+                .containsExactly(1);
     }
 
     @ParameterizedTest
-    @MethodSource("stateLosses")
-    void forgottenDeliveriesDoNotFinishTheReplacement(
-            StateLoss loss, boolean precedesElection, int copies, boolean joinsAsNew) {
-        int keptRecords = deliverOffsetOne(copies);
-        if (precedesElection) {
-            loseState(loss, keptRecords);
-            replaceOffsetOne();
-        } else {
-            replaceOffsetOne();
-            loseState(loss, keptRecords);
-        }
-        if (joinsAsNew) {
-            joinAsNewMember();
-        }
+    @EnumSource(names = {"ACCEPT", "RELEASE", "REJECT"})
+    void acknowledgementOfASurvivingRecordFailsAndUsesNoAttempt(Acknowledgement.Type type) {
+        group.configure("share.delivery.count.limit", 2);
+        acquireOffsetOne();
+        group.electUncleanly(2, 0);
 
-        for (int i = 0; i < copies; i++) {
-            kafka.acquire(1);
-            assertThat(kafka.tryAcknowledge(ACCEPT, 1, 1)).as("late acknowledgement").isFalse();
-        }
+        assertThat(kafka.tryAcknowledge(type, 1, 1)).isFalse();
 
-        assertVerifiedAfter(MAX_COPIES - copies, kafka);
+        assertThat(grpc.acquire(10)).containsExactly(new AcquiredRange(1, 1, 1));
+    }
+
+    @Test
+    void acknowledgingTheLossWakesAWaitingConsumer() {
+        acquireOffsetOne();
+        replaceOffsetOne();
+        long callId = kafka.await();
+        group.advance(1_000);
+
+        group.acknowledgeLoss(PARTITION);
+        group.advance(100);
+
+        assertThat(((GroupEffect.ShareReply) group.coordinator.responseTo(callId)).result())
+                .isEqualTo(new ShareResult.Awaited(true));
     }
 
     @ParameterizedTest
     @EnumSource
-    void consumersThatPollOnceAdvanceAfterALossOfState(StateLoss loss) {
+    void holdSurvivesALossOfTheGroupsState(StateLoss loss) {
         loseStateAfterElection(loss);
 
-        for (int i = 0; i < MAX_COPIES; i++) {
-            pollOnce("none");
-        }
-        assertThat(group.state().totals().accepted()).isZero();
-        for (int i = 0; i < MAX_COPIES + 2; i++) {
-            pollOnce("none");
-        }
-
-        assertThat(group.state().totals().accepted()).isEqualTo(5);
-        assertThat(group.state().totals().redelivered()).isZero();
-    }
-
-    @ParameterizedTest
-    @EnumSource
-    void acknowledgingTheLossEndsTheRepetitions(StateLoss loss) {
-        loseStateAfterElection(loss);
-
-        group.acknowledgeLoss(PARTITION);
-        group.acknowledgeLoss(GroupFixture.SHARD);
-
-        assertThat(kafka.acquire(10)).containsExactly(new AcquiredRange(1, 5, 1));
-        kafka.acknowledge(ACCEPT, 1, 5);
-    }
-
-    @Test
-    void acknowledgingTheLossKeepsTheStoredBounds() {
-        acquireOffsetOne();
-        replaceOffsetOne();
-
-        group.acknowledgeLoss(PARTITION);
-
-        assertOnlySecondAcknowledgementCounts(kafka);
+        assertKafkaConsumersWaitFor(() -> group.acknowledgeLoss(PARTITION));
     }
 
     @ParameterizedTest
     @EnumSource
     void lossOfStateAloneRefusesNothing(StateLoss loss) {
-        loseState(loss, deliverOffsetOne(1));
+        loseState(loss, deliverOffsetOne());
 
         kafka.acquire(1);
         kafka.acknowledge(ACCEPT, 1, 1);
-    }
-
-    @Test
-    void refusalsOfOtherSessionsDoNotRestartAVerification() {
-        loseStateAfterElection(StateLoss.DELETED_GROUP);
-        pollOnce("none");
-
-        assertVerifiedAfter(MAX_COPIES, kafka);
-    }
-
-    @Test
-    void highDeliveryLimitRaisesTheNumberOfCopies() {
-        group.configure("share.delivery.count.limit", 40);
-        deliverOffsetOne(30);
-
-        replaceOffsetOne();
-
-        assertVerifiedAfter(30, kafka);
     }
 
     @Test
@@ -233,7 +137,82 @@ class ShareTruncationTest {
 
         group.announceLeader();
 
-        assertVerifiedAfter(MAX_COPIES, kafka);
+        assertKafkaConsumersWaitFor(() -> group.acknowledgeLoss(PARTITION));
+    }
+
+    @Test
+    void kafkaConsumersWaitUntilAQuorumRecoveryIsAcknowledged() {
+        group.append(1, 1);
+        kafka.acquire(1);
+
+        group.recoverQuorum();
+        group.append(5, 1);
+
+        assertKafkaConsumersWaitFor(() -> group.apply(RecoveryAcknowledgement.toRecord(1)));
+    }
+
+    @Test
+    void unrecordedLossIsReportedUntilTheMetadataHasIt() {
+        acquireOffsetOne();
+        var report = new ShareTask.ReportLoss(GroupFixture.GROUP, PARTITION);
+
+        group.electUnnoticed(1, 0);
+        group.append(5, 1);
+
+        assertThat(group.lossReports).containsExactly(report);
+        group.failOver();
+        assertThat(kafka.acquire(10)).isEmpty();
+        assertThat(group.lossReports).containsExactly(report, report);
+        assertThat(group.state().scanFailure()).contains("has not recorded the loss");
+
+        group.recordLoss();
+
+        assertKafkaConsumersWaitFor(() -> group.acknowledgeLoss(PARTITION));
+        assertThat(group.lossReports).hasSize(2);
+    }
+
+    @Test
+    void lossIsNotReportedWhileAnotherReplicaMayHaveTheRecords() {
+        group.addLaggingReplica();
+        acquireOffsetOne();
+
+        group.electUnnoticed(1, 0);
+        group.append(5, 1);
+
+        assertThat(kafka.acquire(10)).isEmpty();
+        assertThat(group.lossReports).isEmpty();
+        assertThat(group.state().scanFailure()).contains("weir cluster elect-leaders --unclean");
+    }
+
+    @Test
+    void resetBeyondTheEndOfTheLogIsNoLoss() {
+        group.append(1, 1);
+        group.call(heartbeat(-1));
+        group.call(new ShareEvent.ResetOffsets(new TreeMap<>(Map.of(PARTITION, 9L))));
+        group.changeLeader();
+        assertThat(kafka.acquire(10)).isEmpty();
+
+        group.append(1, 1);
+
+        assertThat(kafka.acquire(10)).containsExactly(new AcquiredRange(1, 1, 1));
+        assertThat(group.lossReports).isEmpty();
+    }
+
+    @Test
+    void epochThatCompactionHasRemovedIsNoLoss() {
+        group.append(1, 1);
+        kafka.acquire(1);
+        group.changeLeader();
+        group.append(1, 1);
+        kafka.acquire(1);
+        kafka.acknowledge(ACCEPT, 1, 1);
+
+        group.forgetEpoch(1);
+        group.changeLeader();
+
+        // The fixture keeps the record, so its second delivery shows that the group has rewound.
+        assertThat(kafka.acquire(10)).containsExactly(new AcquiredRange(1, 1, 1));
+        assertThat(group.lossReports).isEmpty();
     }
 
     @Test
@@ -255,192 +234,6 @@ class ShareTruncationTest {
     }
 
     @Test
-    void removedMemberThatJoinsLikeANewOneIsUnverified() {
-        acquireOffsetOne();
-        group.advance(600_000);
-        replaceOffsetOne();
-        group.failOver();
-
-        group.call(heartbeat(0));
-
-        assertOnlySecondAcknowledgementCounts(group.kafkaSession());
-    }
-
-    @Test
-    void inventedMemberIdsDoNotHideAReturningMember() {
-        acquireOffsetOne();
-        group.advance(600_000);
-        replaceOffsetOne();
-        group.advance(3_600_000);
-        for (int i = 0; i < 2_100; i++) {
-            group.send(heartbeat("invented-" + i, 1));
-        }
-
-        assertThat(group.errorOf(heartbeat(1))).isEqualTo(GroupError.UNKNOWN_MEMBER);
-        group.failOver();
-        group.call(heartbeat(0));
-        group.failOver();
-
-        assertOnlySecondAcknowledgementCounts(group.kafkaSession());
-    }
-
-    @Test
-    void memberWhoseReturnIsDelayedByAFullCoordinatorIsUnverified() {
-        acquireOffsetOne();
-        group.advance(600_000);
-        replaceOffsetOne();
-        group.advance(3_600_000);
-        group.coordinator.failOver(new GroupMemoryBudget(1));
-        assertThat(group.errorOf(heartbeat(1))).isEqualTo(GroupError.UNKNOWN_MEMBER);
-        for (int i = 0; i < 10; i++) {
-            group.advance(600_000);
-            assertThat(group.errorOf(heartbeat(0))).isEqualTo(GroupError.COORDINATOR_FULL);
-        }
-
-        group.failOver();
-        group.call(heartbeat(0));
-
-        assertOnlySecondAcknowledgementCounts(group.kafkaSession());
-    }
-
-    @Test
-    void memberThatLeavesAndJoinsAgainStaysUnverified() {
-        acquireOffsetOne();
-        replaceOffsetOne();
-
-        group.call(heartbeat(-1));
-        group.failOver();
-        group.call(heartbeat(0));
-
-        assertOnlySecondAcknowledgementCounts(kafka);
-    }
-
-    @Test
-    void memberThatJoinsLaterIsTrustedAboveTheAmbiguousOffsets() {
-        acquireOffsetOne();
-        replaceOffsetOne();
-        grpc.acquire(1);
-        grpc.acknowledge(ACCEPT, 1, 1);
-        joinAsNewMember();
-
-        assertThat(kafka.acquire(10)).containsExactly(new AcquiredRange(2, 5, 1));
-        group.call(heartbeat(-1));
-        kafka.acknowledge(ACCEPT, 2, 5);
-    }
-
-    @Test
-    void removedMemberThatJoinsADayLaterIsUnverified() {
-        acquireOffsetOne();
-        replaceOffsetOne();
-
-        joinAsNewMember();
-
-        assertOnlySecondAcknowledgementCounts(group.kafkaSession());
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void resetKeepsOffsetsAmbiguous(boolean precedesLoss) {
-        acquireOffsetOne();
-        group.call(heartbeat(-1));
-        if (!precedesLoss) {
-            replaceOffsetOne();
-        }
-        group.call(new ShareEvent.ResetOffsets(new TreeMap<>(Map.of(PARTITION, 1L))));
-        if (precedesLoss) {
-            replaceOffsetOne();
-        }
-
-        joinAsNewMember();
-
-        assertOnlySecondAcknowledgementCounts(group.kafkaSession());
-    }
-
-    @Test
-    void twoBufferedDeliveriesOfALostRecordDoNotVerifyTheirMember() {
-        acquireOffsetOne();
-        group.advance(LOCK_MS);
-        assertThat(kafka.acquire(1)).containsExactly(new AcquiredRange(1, 1, 2));
-        replaceOffsetOne();
-
-        kafka.acquire(1);
-        assertThat(kafka.tryAcknowledge(ACCEPT, 1, 1)).isFalse();
-
-        assertOnlySecondAcknowledgementCounts(kafka);
-    }
-
-    @Test
-    void refusedReleaseDoesNotConfirmALateAccept() {
-        acquireOffsetOne();
-        replaceOffsetOne();
-        joinAsNewMember();
-        var other = group.kafkaSession();
-        other.acquire(1);
-        assertThat(other.tryAcknowledge(RELEASE, 1, 1)).isFalse();
-        other.close();
-
-        assertOnlySecondAcknowledgementCounts(group.kafkaSession());
-    }
-
-    @Test
-    void refusalsSurviveAFailover() {
-        acquireOffsetOne();
-        replaceOffsetOne();
-        joinAsNewMember();
-        pollOnce("none");
-
-        joinAsNewMember();
-        pollOnce("none");
-
-        assertThat(group.state().totals().accepted()).isOne();
-    }
-
-    @ParameterizedTest
-    @CsvSource({"none, true, 4", "dropped, true, 4", "none, false, 12", "released, false, 12"})
-    void consumersThatPollOnceAdvanceWithoutUsingAttempts(
-            String prefetch, boolean joinsLater, int maxRuns) {
-        acquireOffsetOne();
-        group.append(4, 1);
-        kafka.acquire(4);
-        replaceOffsetOne();
-        if (joinsLater) {
-            joinAsNewMember();
-        }
-
-        for (int i = 0; i < maxRuns; i++) {
-            pollOnce(prefetch);
-        }
-
-        assertThat(group.state().totals().accepted()).isEqualTo(5);
-        assertThat(group.state().totals().redelivered()).isZero();
-    }
-
-    @Test
-    void resetDoesNotVerifyAFormerMember() {
-        acquireOffsetOne();
-        replaceOffsetOne();
-        group.call(heartbeat(-1));
-
-        group.call(new ShareEvent.ResetOffsets(new TreeMap<>(Map.of(PARTITION, 1L))));
-        group.call(heartbeat(0));
-        group.call(new ShareEvent.Await(kafka.id, demand(10, false), 0));
-
-        assertThat(kafka.acquire(10)).containsExactly(new AcquiredRange(1, 1, 1));
-        assertThat(kafka.tryAcknowledge(ACCEPT, 1, 1)).isFalse();
-    }
-
-    @Test
-    void verificationDoesNotCoverTheNextLoss() {
-        acquireOffsetOne();
-        replaceOffsetOne();
-        assertOnlySecondAcknowledgementCounts(kafka);
-
-        replaceOffsetOne();
-
-        assertOnlySecondAcknowledgementCounts(kafka);
-    }
-
-    @Test
     void quorumRecoveryAddsNoMemoryAndWritesOnlyHeaders() {
         for (int i = 1; i < 10; i++) {
             group.apply(ShareGroupFixture.newPartition(i));
@@ -454,23 +247,6 @@ class ShareTruncationTest {
 
         assertThat(group.coordinator.shard.usedBytes()).isEqualTo(usedBytes);
         assertThat(group.coordinator.log).hasSize(written + 10);
-    }
-
-    @Test
-    void memberIsVerifiedOnceInEachPartition() {
-        recoverQuorumWithTwoPartitions();
-
-        assertThat(acceptAllAndCountRefusals()).isEqualTo(2 * MAX_COPIES);
-    }
-
-    @Test
-    void memberWithoutMemoryForProofsIsVerifiedAgainAndAdvances() {
-        var memory = new GroupMemoryBudget(1 << 20);
-        group.coordinator.failOver(memory);
-        recoverQuorumWithTwoPartitions();
-        memory.add(group.scans.get(PARTITION).owner(), 2 << 20);
-
-        assertThat(acceptAllAndCountRefusals()).isGreaterThan(2 * MAX_COPIES);
     }
 
     @Test
@@ -512,22 +288,6 @@ class ShareTruncationTest {
 
         assertThat(group.state().startOffset()).isEqualTo(1);
         assertThat(group.scans).isEmpty();
-    }
-
-    @Test
-    void membersAreUnverifiedUntilAQuorumRecoveryIsAcknowledged() {
-        group.append(1, 1);
-        kafka.acquire(1);
-
-        group.recoverQuorum();
-        group.append(5, 1);
-        assertVerifiedAfter(MAX_COPIES, kafka);
-
-        group.apply(RecoveryAcknowledgement.toRecord(1));
-        group.failOver();
-        group.append(1, 1);
-        kafka.acquire(1);
-        kafka.acknowledge(ACCEPT, 6, 6);
     }
 
     @Test
@@ -599,23 +359,21 @@ class ShareTruncationTest {
     }
 
     /// Delivers the log's only record, and returns the size of the group's log before that.
-    private int deliverOffsetOne(int copies) {
+    private int deliverOffsetOne() {
         group.configure("share.auto.offset.reset", "earliest");
         group.logStartOffset = 1;
         group.append(1, 1);
         kafka.acquire(1);
         int records = group.coordinator.log.size();
         group.append(1, 1);
-        for (int count = 1; count <= copies; count++) {
-            assertThat(kafka.acquire(1)).containsExactly(new AcquiredRange(1, 1, count));
-            group.advance(LOCK_MS);
-            group.call(heartbeat(1));
-        }
+        assertThat(kafka.acquire(1)).containsExactly(new AcquiredRange(1, 1, 1));
+        group.advance(LOCK_MS);
+        group.call(heartbeat(1));
         return records;
     }
 
     private void loseStateAfterElection(StateLoss loss) {
-        int keptRecords = deliverOffsetOne(1);
+        int keptRecords = deliverOffsetOne();
         replaceOffsetOne();
         loseState(loss, keptRecords);
     }
@@ -638,63 +396,6 @@ class ShareTruncationTest {
         group.call(new ShareEvent.Await(kafka.id, demand(1, false), 0));
     }
 
-    /// Joins long after the group has forgotten the member.
-    private void joinAsNewMember() {
-        group.call(heartbeat(-1));
-        group.advance(86_400_000);
-        group.failOver();
-        group.call(heartbeat(0));
-        group.failOver();
-    }
-
-    /// Accepts the records of one poll in a new session, and closes it.
-    ///
-    /// @param prefetch the fate of a repetition: `none`, `dropped` or `released`
-    private void pollOnce(String prefetch) {
-        var session = group.kafkaSession();
-        for (var range : session.acquire(10)) {
-            long first = range.firstOffset();
-            if (!session.tryAcknowledge(ACCEPT, first, range.lastOffset())
-                    && !prefetch.equals("none")) {
-                session.acquire(10);
-                if (prefetch.equals("released")) {
-                    session.tryAcknowledge(RELEASE, first, first);
-                }
-            }
-        }
-        session.close();
-    }
-
-    private void recoverQuorumWithTwoPartitions() {
-        group.apply(ShareGroupFixture.newPartition(1));
-        kafka.acquire(1);
-        group.recoverQuorum();
-        group.append(10, 1);
-    }
-
-    private int acceptAllAndCountRefusals() {
-        int refusals = 0;
-        for (int i = 0; i < 20 * (MAX_COPIES + 1); i++) {
-            for (var acquired : kafka.poll(demand(1, false), false).acquired()) {
-                long offset = acquired.ranges().getFirst().firstOffset();
-                var accept = Acknowledgement.of(acquired.partition(), offset, offset, ACCEPT);
-                refusals += kafka.poll(ShareDemand.NONE, false, accept).refused().size();
-            }
-        }
-        assertThat(group.snapshot().partitions())
-                .extracting(each -> each.totals().accepted())
-                .containsExactly(10L, 10L);
-        return refusals;
-    }
-
-    /// Returns the offset of the record that a new session has acquired and abandoned.
-    private long acquireAndClose() {
-        var session = group.kafkaSession();
-        long offset = session.acquire(1).getFirst().firstOffset();
-        session.close();
-        return offset;
-    }
-
     private void acquireOffsetOne() {
         group.append(1, 1);
         kafka.acquire(1);
@@ -707,19 +408,14 @@ class ShareTruncationTest {
         group.append(5, 1);
     }
 
-    private void assertOnlySecondAcknowledgementCounts(ShareGroupFixture.Session session) {
-        assertVerifiedAfter(1, session);
-    }
+    /// Checks that a new consumer gets the offsets 1 to 5 only after the operator's action.
+    private void assertKafkaConsumersWaitFor(Runnable acknowledgeLoss) {
+        var restarted = group.kafkaSession();
+        assertThat(restarted.acquire(10)).isEmpty();
 
-    private void assertVerifiedAfter(int refusals, ShareGroupFixture.Session session) {
-        for (int i = 0; i < refusals; i++) {
-            assertThat(session.acquire(10)).containsExactly(new AcquiredRange(1, 1, 1));
-            assertThat(session.tryAcknowledge(ACCEPT, 1, 1)).isFalse();
-        }
-        assertThat(session.acquire(10)).containsExactly(new AcquiredRange(1, 1, 1));
-        session.acknowledge(ACCEPT, 1, 1);
+        acknowledgeLoss.run();
 
-        assertThat(session.acquire(10)).containsExactly(new AcquiredRange(2, 5, 1));
-        session.acknowledge(ACCEPT, 2, 5);
+        assertThat(restarted.acquire(10)).containsExactly(new AcquiredRange(1, 5, 1));
+        restarted.acknowledge(ACCEPT, 1, 5);
     }
 }

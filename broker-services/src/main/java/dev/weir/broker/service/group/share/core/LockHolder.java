@@ -18,9 +18,6 @@ final class LockHolder {
     /// Empty until a poll or a stored lock has named the member.
     String memberId = "";
 
-    /// Null for a gRPC session, and until a poll or a stored lock has named the member.
-    MemberVerifications.@Nullable Proofs proofs;
-
     /// Null unless [KafkaConsumers] knows the session.
     KafkaConsumers.@Nullable Session consumerSession;
 

@@ -49,9 +49,6 @@ final class LockHolders {
     LockHolder use(ShareSessionId id, String memberId) {
         var holder = use(id);
         holder.memberId = memberId;
-        if (id.isKafka() && holder.proofs == null) {
-            holder.proofs = context.verifications.retain(memberId);
-        }
         return holder;
     }
 
@@ -61,9 +58,6 @@ final class LockHolders {
                 && consumers.othersOf(holder).stream().allMatch(each -> each.lockedRecords == 0)) {
             sessions.remove(holder.id);
             consumers.remove(holder);
-            if (holder.proofs != null) {
-                holder.proofs.release();
-            }
             context.host.chargeState(-ShareSizes.SESSION_BYTES);
         } else {
             use(holder.id);

@@ -33,7 +33,6 @@ final class PartitionDeliveries {
 
     final TopicIdPartition id;
     final ReadFailures readFailures;
-    final UnverifiedMembers unverified;
 
     private final ShareContext context;
     private final UnfinishedRecords records;
@@ -52,10 +51,7 @@ final class PartitionDeliveries {
     private long lowestGapOffset = Long.MAX_VALUE;
 
     PartitionDeliveries(
-            ShareContext context,
-            ShareRecord.Header header,
-            UnfinishedRecords records,
-            PositionValidation validation) {
+            ShareContext context, ShareRecord.Header header, UnfinishedRecords records) {
         this.context = context;
         this.id = header.partition();
         this.records = records;
@@ -68,7 +64,6 @@ final class PartitionDeliveries {
         lastRemovalMs = header.lastRemovalMs();
         lastDiscardMs = header.lastDiscardMs();
         delayTimer = context.timers.create(this::endDelays);
-        unverified = new UnverifiedMembers(context, validation, header);
     }
 
     Totals totals() {
@@ -125,7 +120,6 @@ final class PartitionDeliveries {
                 var record = UnfinishedRecord.of(run, i);
                 record.deliveryCount = range.deliveryCount();
                 record.returns = (byte) range.returns();
-                record.refusals = range.refusals();
                 records.add(record);
                 switch (range.status()) {
                     case Status.Waiting _ -> {}
@@ -138,20 +132,25 @@ final class PartitionDeliveries {
         }
     }
 
-    /// Returns whether the session's next record would be one that is delivered alone.
-    boolean hasIsolatedRecordFor(LockHolder holder) {
-        var repeated = unverified.recordToRepeat(holder);
-        return repeated != null
-                ? Objects.requireNonNull(repeated.lock).isIsolated
-                : !records.isolated.isEmpty() && !holder.holdsIsolatedRecord();
+    /// Returns whether the session must wait for an operator; see [LossHold]. A gRPC session never
+    /// does, because its acknowledgements name their delivery.
+    boolean isOnHoldFor(LockHolder holder) {
+        var image = context.host.image();
+        return holder.id.isKafka()
+                && image.topics()
+                        .partition(id)
+                        .filter(state -> LossHold.appliesTo(state, image))
+                        .isPresent();
     }
 
-    /// Returns whether the session can acquire records that are delivered together.
-    boolean hasOrdinaryRecordFor(LockHolder holder) {
-        var repeated = unverified.recordToRepeat(holder);
-        return repeated != null
-                ? !Objects.requireNonNull(repeated.lock).isIsolated
-                : !records.ordinary.isEmpty();
+    /// Returns whether the session's next record would be one that is delivered alone.
+    boolean hasIsolatedRecordFor(LockHolder holder) {
+        return !records.isolated.isEmpty() && !holder.holdsIsolatedRecord();
+    }
+
+    /// Returns whether records are available that are delivered together.
+    boolean hasOrdinaryRecord() {
+        return !records.ordinary.isEmpty();
     }
 
     /// Locks the lowest available records that the allowance covers, or a single isolated one.
@@ -160,24 +159,10 @@ final class PartitionDeliveries {
             Status.Acquired status,
             PollAllowance allowance,
             boolean isIsolated) {
-        var repeated = unverified.recordToRepeat(holder);
-        if (repeated != null) {
-            var selected =
-                    isIsolated
-                            ? allowance.takeOnly(repeated)
-                            : allowance.take(List.of(repeated), 1);
-            if (!selected.isEmpty()) {
-                records.makeAcquired(
-                        repeated, new RecordLock(context, this, holder, status, isIsolated));
-                unverified.onRepeated(holder, repeated);
-            }
-            return selected;
-        }
         var selected =
                 isIsolated
                         ? allowance.takeOnly(records.isolated.first())
-                        : allowance.take(
-                                unverified.offer(holder, records.ordinary), records.freeLocks());
+                        : allowance.take(records.ordinary, records.freeLocks());
         if (!selected.isEmpty()) {
             var lock = new RecordLock(context, this, holder, status, isIsolated);
             for (var record : selected) {
@@ -189,27 +174,10 @@ final class PartitionDeliveries {
         return selected;
     }
 
-    /// Returns whether an acknowledgement that [#permits] has approved can be applied to the
-    /// current records at its offsets; see [UnverifiedMembers]. If not, [#takeBack] must follow.
-    boolean tryVerify(LockHolder holder, Acknowledgement acknowledgement) {
-        if (!acknowledgement.decidesByOffset()
-                || !unverified.contains(holder, acknowledgement.firstOffset())) {
-            return true;
-        }
-        var range = records.between(acknowledgement.firstOffset(), acknowledgement.lastOffset());
-        return unverified.tryVerify(holder, range, acknowledgement.type());
-    }
-
     /// Has the records of a refused acknowledgement delivered again, without counting a delivery.
-    void takeBack(LockHolder holder, Acknowledgement acknowledgement) {
-        var repeated = unverified.recordToRepeat(holder);
-        for (var record :
-                records.between(acknowledgement.firstOffset(), acknowledgement.lastOffset())) {
-            if (!record.equals(repeated)) {
-                record.refusals = RefusalCounts.increment(record.refusals, acknowledgement.type());
-                undoDelivery(record, 0);
-            }
-        }
+    void takeBack(Acknowledgement acknowledgement) {
+        records.between(acknowledgement.firstOffset(), acknowledgement.lastOffset())
+                .forEach(record -> undoDelivery(record, 0));
     }
 
     /// Returns whether the session holds the named delivery of every record in the range, and the
@@ -286,43 +254,24 @@ final class PartitionDeliveries {
         updateCharge();
     }
 
-    /// Ends a delivery whose lock has ended without an acknowledgement. A repetition uses no
-    /// attempt, because the consumer has acknowledged the record before.
+    /// Ends a delivery whose lock has ended without an acknowledgement.
     void abandon(UnfinishedRecord record, LockHolder holder) {
-        unverified.onAbandoned(record);
-        if (unverified.tryEndRepetition(holder, record)
-                || unverified.tryGrantExtraAttempt(holder, record)) {
-            undoDelivery(record, 0);
-        } else {
-            release(record, holder, Acknowledgement.DEFAULT_DELAY);
-        }
+        release(record, holder, Acknowledgement.DEFAULT_DELAY);
     }
 
     /// Ends a delivery that the consumer may have received, but that has not failed.
-    void returnRecord(UnfinishedRecord record, LockHolder holder) {
-        unverified.onAbandoned(record);
-        if (unverified.tryEndRepetition(holder, record)) {
-            undoDelivery(record, 0);
-        } else {
-            record.returns = (byte) Math.min(record.returns + 1, Byte.MAX_VALUE);
-            undoDelivery(record, context.config.returnDelayMs(record.returns));
-        }
+    void returnRecord(UnfinishedRecord record) {
+        record.returns = (byte) Math.min(record.returns + 1, Byte.MAX_VALUE);
+        undoDelivery(record, context.config.returnDelayMs(record.returns));
     }
 
     /// Treats a record as rejected, if it is unfinished and not archiving yet.
     void giveUp(long offset) {
         var record = records.byOffset.get(offset);
         if (record != null && record.state != RecordState.ARCHIVING) {
-            unverified.onAbandoned(record);
             archive(record, GIVEN_UP);
             scheduleEndOfDelay();
         }
-    }
-
-    /// Counts all current deliveries as abandoned, and returns the bounds that a reset must keep.
-    AbandonedDeliveries abandonForReset() {
-        records.byOffset.values().forEach(unverified::onAbandoned);
-        return unverified.abandonedAfterReset();
     }
 
     /// Ends a failed delivery, whether by a release, a lock timeout or the end of the session.
@@ -434,7 +383,6 @@ final class PartitionDeliveries {
 
     private void remove(List<UnfinishedRecord> deleted) {
         if (!deleted.isEmpty()) {
-            deleted.forEach(unverified::onAbandoned);
             deleted.forEach(records::finish);
             removed += deleted.size();
             lastRemovalMs = context.wallMs();

@@ -95,7 +95,6 @@ final class PartitionPages {
                 && next.deliveryCount == previous.deliveryCount
                 && next.isUndecided == previous.isUndecided
                 && next.returns == previous.returns
-                && next.refusals == previous.refusals
                 && (next.keyHash == 0) == (previous.keyHash == 0)
                 && next.status.equals(previous.status);
     }
@@ -114,7 +113,6 @@ final class PartitionPages {
                         records.getLast().endsBatch,
                         hashes,
                         first.isUndecided);
-        return new ShareRecord.Range(
-                run, first.deliveryCount, first.returns, first.refusals, first.status);
+        return new ShareRecord.Range(run, first.deliveryCount, first.returns, first.status);
     }
 }

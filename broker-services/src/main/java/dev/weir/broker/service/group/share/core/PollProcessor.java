@@ -122,29 +122,20 @@ final class PollProcessor {
         return refused;
     }
 
-    /// Returns the partitions in which an acknowledgement fails. If the cause is an unverified
-    /// member, all acknowledged records of the partition are taken back, so that their locks do not
-    /// expire.
+    /// Returns the partitions in which an acknowledgement fails. If the cause is a [LossHold], the
+    /// acknowledged records are taken back, because an expired lock would use an attempt.
     private Set<TopicIdPartition> refusePartitions(
             LockHolder holder, List<Acknowledgement> acknowledgements) {
         var refused = new HashSet<TopicIdPartition>();
-        var unverified = new HashSet<TopicIdPartition>();
         for (var each : acknowledgements) {
             var deliveries = findPermitted(holder, each);
             if (deliveries == null) {
                 refused.add(each.partition());
-            } else if (!deliveries.tryVerify(holder, each)) {
-                unverified.add(each.partition());
+            } else if (each.decidesByOffset() && deliveries.isOnHoldFor(holder)) {
+                deliveries.takeBack(each);
+                refused.add(each.partition());
             }
         }
-        for (var each : acknowledgements) {
-            var deliveries =
-                    unverified.contains(each.partition()) ? findPermitted(holder, each) : null;
-            if (deliveries != null && each.decidesByOffset()) {
-                deliveries.takeBack(holder, each);
-            }
-        }
-        refused.addAll(unverified);
         return refused;
     }
 
@@ -168,10 +159,7 @@ final class PollProcessor {
                 ready.stream()
                         .filter(each -> each.deliveries.hasIsolatedRecordFor(holder))
                         .toList();
-        var ordinary =
-                ready.stream()
-                        .filter(each -> each.deliveries.hasOrdinaryRecordFor(holder))
-                        .toList();
+        var ordinary = ready.stream().filter(each -> each.deliveries.hasOrdinaryRecord()).toList();
         // The two kinds alternate, or records that keep failing could occupy all workers.
         boolean isIsolated =
                 !isolated.isEmpty() && (ordinary.isEmpty() || !holder.tookIsolatedRecordLast);

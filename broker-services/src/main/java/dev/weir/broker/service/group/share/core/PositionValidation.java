@@ -58,11 +58,6 @@ final class PositionValidation {
         validatedEpoch = version.leaderEpoch();
     }
 
-    /// Returns whether any scan has succeeded since the start or the last reset.
-    boolean wasValidated() {
-        return validatedEpoch >= 0;
-    }
-
     /// Returns whether records may be acquired or copied.
     boolean isReadable() {
         return hasLeader && validatedEpoch >= currentEpoch;
@@ -85,11 +80,22 @@ final class PositionValidation {
                 : hasLeader && mayHaveLostRecordsSinceValidation();
     }
 
-    boolean mayHaveLostRecordsSinceValidation() {
-        return precedesLoss(log.leaderEpoch());
+    /// Returns whether a new leader's log lacks committed records that the group has scanned,
+    /// although the metadata shows no loss since then.
+    ///
+    /// The proof is a later epoch that starts below the group's position. A truncation alone is
+    /// none: a reset can exceed the end of the log, and compaction can remove whole epochs.
+    boolean provesUnrecordedLoss(LogVersion current, long nextOffset) {
+        return validatedEpoch >= 0
+                && !mayHaveLostRecordsSinceValidation()
+                && current.epochs().entries().stream()
+                        .anyMatch(
+                                each ->
+                                        each.leaderEpoch() > validatedEpoch
+                                                && each.startOffset() < nextOffset);
     }
 
-    private boolean precedesLoss(int leaderEpoch) {
-        return leaderEpoch >= 0 && leaderEpoch < firstIntactEpoch;
+    private boolean mayHaveLostRecordsSinceValidation() {
+        return log.leaderEpoch() >= 0 && log.leaderEpoch() < firstIntactEpoch;
     }
 }

@@ -90,7 +90,7 @@ final class RecordLock {
 
     /// Ends the lock without using a delivery attempt.
     void returnRecords() {
-        List.copyOf(records).forEach(record -> partition.returnRecord(record, holder));
+        List.copyOf(records).forEach(partition::returnRecord);
     }
 
     /// Ends a lock whose records never reached the consumer.

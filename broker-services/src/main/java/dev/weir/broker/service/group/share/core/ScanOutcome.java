@@ -2,7 +2,6 @@
 package dev.weir.broker.service.group.share.core;
 
 import java.util.List;
-import java.util.OptionalLong;
 
 /// The response to a [ScanQuery]. It contains no keys or values. Immutable.
 public sealed interface ScanOutcome {
@@ -13,24 +12,8 @@ public sealed interface ScanOutcome {
     /// @param runs ascending, and not below the query's offset
     /// @param nextOffset where the next scan starts; at least `logStartOffset`
     /// @param log the version of the leader's log
-    /// @param logEndOffset present only in the first scan of a leader epoch
-    record Summary(
-            List<Run> runs,
-            long nextOffset,
-            long logStartOffset,
-            LogVersion log,
-            OptionalLong logEndOffset)
+    record Summary(List<Run> runs, long nextOffset, long logStartOffset, LogVersion log)
             implements ScanOutcome {
-
-        /// Creates a summary without the log end offset.
-        public Summary(List<Run> runs, long nextOffset, long logStartOffset, LogVersion log) {
-            this(runs, nextOffset, logStartOffset, log, OptionalLong.empty());
-        }
-
-        /// Returns a copy with the log end offset.
-        public Summary withLogEndOffset(long offset) {
-            return new Summary(runs, nextOffset, logStartOffset, log, OptionalLong.of(offset));
-        }
 
         /// Returns the current epoch of the leader.
         public int leaderEpoch() {

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.share.core;
 
-import dev.weir.common.RecoveredLeaderEpochs;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.image.RecoveryAcknowledgement;
 
 import java.util.Map;
 import java.util.Optional;
@@ -22,7 +20,6 @@ final class ShareContext {
     final String group;
     final ShareGroupHost host;
     final ShareTimers timers = new ShareTimers();
-    final MemberVerifications verifications;
 
     /// The partitions that the next [ShareGroup#drain] has to visit.
     final SortedSet<TopicIdPartition> dirtyPartitions = new TreeSet<>();
@@ -40,7 +37,6 @@ final class ShareContext {
     ShareContext(String group, ShareGroupHost host) {
         this.group = group;
         this.host = host;
-        verifications = new MemberVerifications(host);
     }
 
     long nowMs() {
@@ -49,22 +45,6 @@ final class ShareContext {
 
     long wallMs() {
         return host.time().wallMs();
-    }
-
-    /// Returns whether a partition may have lost records in an unclean election or a quorum
-    /// recovery that no operator has acknowledged.
-    boolean hasUnacknowledgedLoss(TopicIdPartition id) {
-        var image = host.image();
-        var state = image.topics().partition(id).orElse(null);
-        return state != null
-                && (state.hasUnacknowledgedLoss()
-                        || (RecoveredLeaderEpochs.mayFollowRecovery(state.leaderEpoch())
-                                && RecoveryAcknowledgement.pendingEpoch(image).isPresent()));
-    }
-
-    /// Returns whether the partition that stores the group has an unacknowledged loss.
-    boolean mayHaveLostState() {
-        return hasUnacknowledgedLoss(host.statePartition());
     }
 
     /// Returns whether this run of a node is registered and not fenced.

@@ -85,7 +85,7 @@ final class ShareGroupConfig {
 
     /// Returns the delivery limit, or for a group without one, the number of attempts that a record
     /// gets before it is failing.
-    int ordinaryAttempts() {
+    private int ordinaryAttempts() {
         return deliveryLimit == NO_LIMIT ? DEFAULT_LIMIT : deliveryLimit;
     }
 

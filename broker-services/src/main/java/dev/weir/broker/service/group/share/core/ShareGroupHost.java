@@ -2,7 +2,6 @@
 package dev.weir.broker.service.group.share.core;
 
 import dev.weir.broker.service.coordinator.runtime.core.CoordinatorTimestamp;
-import dev.weir.common.TopicIdPartition;
 import dev.weir.common.limits.ResourceOwner;
 import dev.weir.metadata.image.ClusterImage;
 
@@ -20,9 +19,6 @@ public interface ShareGroupHost {
 
     /// Returns the coordinator's latest metadata.
     ClusterImage image();
-
-    /// Returns the partition of `__consumer_offsets` that stores the group.
-    TopicIdPartition statePartition();
 
     /// Appends a record. It replaces one with the same key since the last [#keepOrder].
     void write(ShareRecord record);

@@ -22,8 +22,7 @@ final class ShareMembers {
     private record Member(
             ShareRecord.Member stored,
             @Nullable List<ShareResult.AssignedTopic> assignment,
-            ShareTimers.Timer session,
-            MemberVerifications.Proofs proofs) {}
+            ShareTimers.Timer session) {}
 
     private final ShareContext context;
     private final SortedMap<String, Member> members = new TreeMap<>();
@@ -124,8 +123,7 @@ final class ShareMembers {
         var session =
                 before == null ? context.timers.create(() -> remove(memberId)) : before.session;
         session.set(context.nowMs() + context.config.sessionTimeoutMs());
-        var proofs = before == null ? context.verifications.retain(memberId) : before.proofs;
-        members.put(memberId, new Member(stored, assignment, session, proofs));
+        members.put(memberId, new Member(stored, assignment, session));
         context.host.chargeState(
                 ShareSizes.onHeap(stored)
                         - (before == null ? 0 : ShareSizes.onHeap(before.stored)));
@@ -135,7 +133,6 @@ final class ShareMembers {
     void remove(String memberId) {
         var member = members.remove(memberId);
         if (member != null) {
-            member.proofs.release();
             member.session.cancel();
             context.writeTombstone(member.stored.key());
             context.host.chargeState(-ShareSizes.onHeap(member.stored));

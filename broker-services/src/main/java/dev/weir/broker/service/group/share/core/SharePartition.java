@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 ///
 /// After an unclean election, an offset can belong to another record. Nothing is therefore acquired
 /// or copied until a scan has validated the position with the current leader; see
-/// [PositionValidation].
+/// [PositionValidation]. Kafka's consumers also wait for an operator; see [LossHold].
 ///
 /// Not thread-safe.
 final class SharePartition {
@@ -101,7 +101,7 @@ final class SharePartition {
                         header.isOrdered() && context.config.isOrdered,
                         pages::onRecordChanged);
         limits = new ReadAheadLimits(context, records);
-        deliveries = new PartitionDeliveries(context, header, records, validation);
+        deliveries = new PartitionDeliveries(context, header, records);
         scans = new TaskAttempts(context, 100, 5_000, this::markDirty);
         copies = new TaskAttempts(context, 1_000, 10_000, this::markDirty);
         revisit = context.timers.create(this::markDirty);
@@ -192,12 +192,10 @@ final class SharePartition {
 
     /// Returns whether a poll of this session would acquire a record.
     boolean hasRecordFor(LockHolder holder) {
-        if (deliveries.unverified.recordToRepeat(holder) != null) {
-            return validation.isReadable();
-        }
         return acquirableCount() > 0
                 && !holder.hasEnded()
-                && (!records.ordinary.isEmpty() || deliveries.hasIsolatedRecordFor(holder));
+                && (!records.ordinary.isEmpty() || deliveries.hasIsolatedRecordFor(holder))
+                && !deliveries.isOnHoldFor(holder);
     }
 
     /// Returns whether the next scan will find records again that the partition has dropped.
@@ -217,7 +215,7 @@ final class SharePartition {
         switch (outcome) {
             case ScanOutcome.Failed(var cause) -> scans.fail(cause);
             case ScanOutcome.Truncated(long offset, var version) ->
-                    ifFromCurrentLeader(version, () -> truncate(offset, version));
+                    ifFromCurrentLeader(version, () -> onTruncated(offset, version));
             case ScanOutcome.Summary summary when task.query().hashesKeys() && lacksKeys() ->
                     ifFromCurrentLeader(summary.log(), () -> onKeys(task.query(), summary));
             case ScanOutcome.Summary summary ->
@@ -256,11 +254,6 @@ final class SharePartition {
                 nextOffset == NO_POSITION ? 0 : Math.max(0, summary.logStartOffset() - nextOffset);
         deliveries.removeBelow(summary.logStartOffset(), unscanned);
         nextOffset = Math.max(nextOffset, admit(summary, storable));
-        summary.logEndOffset().ifPresent(deliveries.unverified::onLogEnd);
-        // Members may have read beyond this position before a reset or a loss of the group's state.
-        if (validation.mayHaveLostRecordsSinceValidation()) {
-            deliveries.unverified.onLoss();
-        }
         updateCharge();
         onValidated(summary.log());
     }
@@ -301,16 +294,36 @@ final class SharePartition {
         return Math.clamp(configured, 0, limits.pendingCapacity());
     }
 
+    private void onTruncated(long offset, LogVersion version) {
+        if (validation.provesUnrecordedLoss(version, nextOffset)) {
+            reportLoss();
+        } else {
+            truncate(offset, version);
+        }
+    }
+
+    /// Has the controller record a loss. The position stays unchanged until the metadata shows it,
+    /// so every further scan finds the loss again, also that of a new coordinator.
+    private void reportLoss() {
+        var state = context.host.image().topics().partition(id).orElseThrow();
+        // The loss is not final while another replica may have the records.
+        if (state.isr().size() < state.replicas().size()) {
+            scans.fail(
+                    "the leader lacks records that the group has read, and a replica that may have"
+                        + " them is out of sync; start it, or accept the loss with 'weir cluster"
+                        + " elect-leaders --unclean'");
+        } else {
+            context.host.run(new ShareTask.ReportLoss(context.group, id));
+            scans.fail(
+                    "the leader lacks records that the group has read, and the controller has not"
+                            + " recorded the loss yet");
+        }
+    }
+
     private void truncate(long offset, LogVersion version) {
         nextOffset = Math.min(nextOffset, offset);
         deliveries.removeFrom(nextOffset);
         records.onTruncated(nextOffset);
-        // A reset to an offset beyond the end of the log ends here too, but has lost no records.
-        if (validation.wasValidated()
-                || validation.mayHaveLostRecordsSinceValidation()
-                || offset < deliveries.unverified.abandoned().endOffset()) {
-            deliveries.unverified.onLoss();
-        }
         copies.abandon();
         onValidated(version);
         // Without the lower next offset, records that are missing from the pages count as finished.
@@ -353,9 +366,7 @@ final class SharePartition {
     /// Writes the changes since the last call.
     void persist() {
         deliveries.discardWithoutDeadLetterTopic();
-        deliveries.unverified.removeEndedRepetitions();
         maybeStartOrdering();
-        writeAbandoned();
         // A header that was stored without its pages would skip the newly admitted records.
         pages.write(records);
         writeHeader();
@@ -387,9 +398,6 @@ final class SharePartition {
         if (readAhead.size() > kept) {
             var dropped = readAhead.subList((int) kept, readAhead.size());
             nextOffset = dropped.getFirst().offset;
-            if (dropped.stream().anyMatch(record -> record.returns > 0)) {
-                deliveries.unverified.onCountsDropped();
-            }
             records.drop(dropped);
             hasDroppedBacklog = kept == 0;
             scans.abandon();
@@ -404,19 +412,6 @@ final class SharePartition {
         }
     }
 
-    /// Stores the abandoned deliveries before the pages drop the locks that are their only
-    /// evidence.
-    private void writeAbandoned() {
-        var abandoned = deliveries.unverified.abandoned();
-        if (storedHeader.nextOffset() != NO_POSITION
-                && abandoned.endOffset() > 0
-                && !abandoned.equals(storedHeader.abandoned())) {
-            storedHeader = storedHeader.withAbandoned(abandoned);
-            context.host.write(storedHeader);
-            context.host.keepOrder();
-        }
-    }
-
     private void writeHeader() {
         var header =
                 new ShareRecord.Header(
@@ -425,7 +420,6 @@ final class SharePartition {
                         nextOffset,
                         validation.validatedEpoch(),
                         validation.log(),
-                        deliveries.unverified.abandoned(),
                         records.isOrdered(),
                         deliveries.totals(),
                         deliveries.lastRemovalMs(),

@@ -111,7 +111,6 @@ public sealed interface ShareRecord {
             long nextOffset,
             int leaderEpoch,
             LogVersion log,
-            AbandonedDeliveries abandoned,
             boolean isOrdered,
             Totals totals,
             long lastRemovalMs,
@@ -127,25 +126,10 @@ public sealed interface ShareRecord {
                     offset,
                     -1,
                     LogVersion.inEpoch(chosenInEpoch),
-                    AbandonedDeliveries.UNTRACKED,
                     false,
                     new Totals(0, 0, 0, 0, 0),
                     0,
                     0);
-        }
-
-        Header withAbandoned(AbandonedDeliveries changed) {
-            return new Header(
-                    partition,
-                    stateEpoch,
-                    nextOffset,
-                    leaderEpoch,
-                    log,
-                    changed,
-                    isOrdered,
-                    totals,
-                    lastRemovalMs,
-                    lastDiscardMs);
         }
 
         @Override
@@ -174,9 +158,7 @@ public sealed interface ShareRecord {
     /// Consecutive records that are in the same state.
     ///
     /// @param returns the deliveries that have ended without using an attempt; at most 127
-    /// @param refusals see [RefusalCounts]
-    record Range(
-            ScanOutcome.Run run, int deliveryCount, int returns, int refusals, Status status) {}
+    record Range(ScanOutcome.Run run, int deliveryCount, int returns, Status status) {}
 
     /// The stored state of an unfinished record.
     sealed interface Status {

@@ -85,10 +85,6 @@ public final class ShareSizes {
         return 280 + ofText(name);
     }
 
-    static long ofProofs(int bits) {
-        return bits == 0 ? 0 : 64 + bits / Byte.SIZE;
-    }
-
     static long ofWaiter(ShareDemand demand) {
         return 300 + 64L * (demand.topics().size() + demand.partitions().size());
     }

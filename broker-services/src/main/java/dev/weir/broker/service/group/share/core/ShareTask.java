@@ -32,6 +32,10 @@ public sealed interface ShareTask {
             List<DeadLetter> letters)
             implements ShareTask {}
 
+    /// Asks the controller to record that a partition has lost committed records. No event
+    /// completes it, because the metadata shows the result.
+    record ReportLoss(String group, TopicIdPartition partition) implements ShareTask {}
+
     /// A record that was rejected or has reached the delivery limit.
     ///
     /// @param reason never empty

@@ -180,9 +180,6 @@ final class SubscribedTopics {
         var header =
                 ShareRecord.Header.startingAt(
                         id, old == null ? 0 : old.stateEpoch + 1, offset, leaderEpoch);
-        if (old != null) {
-            header = header.withAbandoned(old.deliveries.abandonForReset());
-        }
         context.host.write(header);
         if (old != null) {
             old.discard();

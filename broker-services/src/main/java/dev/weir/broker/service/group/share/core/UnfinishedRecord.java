@@ -37,12 +37,6 @@ final class UnfinishedRecord {
     /// [PartitionDeliveries#returnRecord]. It stops at [Byte#MAX_VALUE].
     byte returns;
 
-    /// See [RefusalCounts].
-    int refusals;
-
-    /// See [UnverifiedMembers#tryGrantExtraAttempt]. Not stored, so a new coordinator grants more.
-    short extraAttempts;
-
     /// The consecutive failures that [ReadFailures] has counted.
     byte failedReads;
 

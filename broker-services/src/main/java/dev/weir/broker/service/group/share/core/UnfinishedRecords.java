@@ -141,8 +141,7 @@ final class UnfinishedRecords {
         for (var record : byOffset.tailMap(finishedEndOffset, true).descendingMap().values()) {
             if (!(record.status instanceof Status.Waiting)
                     || record.deliveryCount > 0
-                    || context.config.isIsolatedAfter(0, record.returns)
-                    || record.refusals != 0) {
+                    || context.config.isIsolatedAfter(0, record.returns)) {
                 break;
             }
             found.add(record);
