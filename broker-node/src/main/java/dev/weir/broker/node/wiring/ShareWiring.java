@@ -14,7 +14,6 @@ import dev.weir.broker.service.schema.decode.SchemaDecoders;
 import dev.weir.broker.service.share.DefaultShareAdminService;
 import dev.weir.broker.service.share.DefaultShareService;
 import dev.weir.broker.service.share.ShareBacklogReader;
-import dev.weir.broker.service.share.ShareFeature;
 import dev.weir.broker.service.share.ShareLogReader;
 import dev.weir.broker.service.share.ShareRouter;
 import dev.weir.broker.service.share.ShareScanService;
@@ -54,8 +53,7 @@ final class ShareWiring {
             SchemaWiring schemas) {
         dependencies = context.dependencies;
         var memory = dependencies.node().budgets().subscriptions();
-        var feature = new ShareFeature(dependencies.metadata());
-        router = new ShareRouter(feature, groups.router(), new SharePeerClient(context.peers));
+        router = new ShareRouter(groups.router(), new SharePeerClient(context.peers));
         logs =
                 new ShareLogReader(
                         context.resolver,

@@ -94,17 +94,14 @@ public final class DefaultShareAdminService implements ShareAdminService {
 
     @Override
     public CompletableFuture<List<Listing>> list(RequestContext caller) {
-        if (!router.feature().isEnabled()) {
-            return CompletableFuture.completedFuture(List.of());
-        }
         if (caller.isForwarded()) {
-            return listStored(caller);
+            return listLocal(caller);
         }
         var all = CompletableFuture.completedFuture(Stream.<Listing>empty());
         try {
             for (int nodeId : groups.coordinatorNodes()) {
                 var listed =
-                        nodeId == groups.nodeId() ? listStored(caller) : listRemote(nodeId, caller);
+                        nodeId == groups.nodeId() ? listLocal(caller) : listRemote(nodeId, caller);
                 all =
                         all.thenCombine(
                                 listed, (before, more) -> Stream.concat(before, more.stream()));
@@ -117,12 +114,6 @@ public final class DefaultShareAdminService implements ShareAdminService {
 
     @Override
     public CompletableFuture<List<Listing>> listLocal(RequestContext caller) {
-        return router.feature().isEnabled()
-                ? listStored(caller)
-                : CompletableFuture.completedFuture(List.of());
-    }
-
-    private CompletableFuture<List<Listing>> listStored(RequestContext caller) {
         Supplier<ApiException> loading =
                 () -> new ApiException(GroupApiErrors.coordinatorUnavailable(groups.nodeId()));
         return groups.coordinator()

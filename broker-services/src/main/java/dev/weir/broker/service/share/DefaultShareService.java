@@ -50,11 +50,6 @@ public final class DefaultShareService implements ShareService {
     }
 
     @Override
-    public boolean isEnabled() {
-        return router.feature().isEnabled();
-    }
-
-    @Override
     public CompletableFuture<ShareResult.Membership> heartbeat(
             String group, ShareEvent.Heartbeat heartbeat, RequestContext caller) {
         var access = router.groups().access();

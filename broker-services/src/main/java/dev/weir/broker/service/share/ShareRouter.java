@@ -22,14 +22,12 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Thread-safe; never blocks. Results fail with an [ApiException], and may complete on a
 /// coordinator thread.
-public record ShareRouter(ShareFeature feature, GroupRouter groups, SharePeerClient peers)
-        implements ShareCoordinator {
+public record ShareRouter(GroupRouter groups, SharePeerClient peers) implements ShareCoordinator {
 
     @Override
     public CompletableFuture<ShareResult> submitLocal(
             String group, ShareEvent event, RequestContext caller) {
-        return CompletableFuture.runAsync(() -> feature.require(caller), Runnable::run)
-                .thenCompose(_ -> groups.submitShare(group, event, caller));
+        return groups.submitShare(group, event, caller);
     }
 
     /// Submits an event that another node has forwarded. Requires `READ` on the group.
@@ -49,10 +47,9 @@ public record ShareRouter(ShareFeature feature, GroupRouter groups, SharePeerCli
         return call(group, groups.targetOfExisting(group), caller, request).thenAccept(_ -> {});
     }
 
-    /// Checks that share groups are enabled, that the group id is valid, and that the caller may
-    /// perform `operation` on the group. Throws an [ApiException] if not.
+    /// Checks that the group id is valid, and that the caller may perform `operation` on the group.
+    /// Throws an [ApiException] if not.
     void require(RequestContext caller, Operation operation, String group) {
-        feature.require(caller);
         GroupApiErrors.requireName(group);
         groups.access().requireGroup(caller, operation, group);
     }

@@ -13,9 +13,6 @@ import java.util.concurrent.CompletableFuture;
 /// must not be blocked.
 public interface ShareService {
 
-    /// Returns whether the cluster's feature level allows share groups.
-    boolean isEnabled();
-
     /// Sends a heartbeat to the coordinator. Requires `READ` on the group and `DESCRIBE` on the
     /// topics.
     ///
@@ -23,8 +20,8 @@ public interface ShareService {
     CompletableFuture<ShareResult.Membership> heartbeat(
             String group, ShareEvent.Heartbeat heartbeat, RequestContext caller);
 
-    /// Throws an `ApiException` unless share groups are enabled, the id is valid, and the caller
-    /// has `READ` on the group. It is for requests that are refused before they reach a session.
+    /// Throws an `ApiException` unless the id is valid and the caller has `READ` on the group. It
+    /// is for requests that are refused before they reach a session.
     void requireAccess(String group, RequestContext caller);
 
     /// Creates a session without contacting the coordinator. Requires `READ` on the group. Throws

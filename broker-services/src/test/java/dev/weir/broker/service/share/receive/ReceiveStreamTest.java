@@ -326,11 +326,6 @@ class ReceiveStreamTest {
         volatile SessionEnd closeCause;
 
         @Override
-        public boolean isEnabled() {
-            return true;
-        }
-
-        @Override
         public CompletableFuture<ShareResult.Membership> heartbeat(
                 String group, ShareEvent.Heartbeat heartbeat, RequestContext caller) {
             heartbeats.incrementAndGet();
