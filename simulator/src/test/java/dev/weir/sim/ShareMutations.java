@@ -160,14 +160,14 @@ final class ShareMutations {
                                     "LogVersion",
                                     "end.leaderEpoch() == own.leaderEpoch()",
                                     "true")
-                            .withLikelySeed(1),
+                            .withLikelySeed(7),
                     inShare(
                                     "ignores where a common epoch ended in the log that was read",
                                     "LOST ORDER OFFSET COUNT",
                                     "LogVersion",
                                     "Math.min(ownEndOffset, end.endOffset())",
                                     "end.endOffset()")
-                            .withLikelySeed(1),
+                            .withLikelySeed(7),
                     inShare(
                             "forgets the leader epochs in a failover",
                             "LOST ORDER OFFSET",
@@ -175,11 +175,12 @@ final class ShareMutations {
                             "log = header.log();",
                             "log = LogVersion.inEpoch(validatedEpoch);"),
                     inShare(
-                            "serves Kafka's consumers during an unacknowledged loss",
-                            "REPLACED",
-                            "LossHold",
-                            "partition.hasUnacknowledgedLoss()",
-                            "false"),
+                                    "serves Kafka's consumers during an unacknowledged loss",
+                                    "REPLACED",
+                                    "LossHold",
+                                    "partition.hasUnacknowledgedLoss()",
+                                    "false")
+                            .withLikelySeed(28),
                     inShare(
                             "makes gRPC members wait for the acknowledgement of a loss",
                             "STUCK",
@@ -193,11 +194,12 @@ final class ShareMutations {
                             "partition.hasUnacknowledgedLoss()",
                             "partition.uncleanEpoch() > 0"),
                     inShare(
-                            "rewinds after an unrecorded loss without reporting it",
-                            "REPLACED",
-                            "SharePartition",
-                            "validation.provesUnrecordedLoss(version, nextOffset)",
-                            "false"),
+                                    "rewinds after an unrecorded loss without reporting it",
+                                    "REPLACED",
+                                    "SharePartition",
+                                    "validation.provesUnrecordedLoss(version, nextOffset)",
+                                    "false")
+                            .withLikelySeed(99),
                     inShare(
                             "waits for a loss to be recorded that it does not report",
                             "STUCK",
