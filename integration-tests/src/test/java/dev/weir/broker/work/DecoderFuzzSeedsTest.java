@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.kafka.KafkaDecoderFuzzTarget;
 import dev.weir.broker.kafka.RecordRequestFactory;
 import dev.weir.broker.kafka.protocol.KafkaApi;
+import dev.weir.broker.rest.RestRequestFuzzTarget;
+import dev.weir.cli.backup.ManifestFuzzTarget;
 import dev.weir.record.Compression;
 
 import org.junit.jupiter.api.Test;
@@ -19,8 +21,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.Predicate;
 
-/// Runs the Jazzer fuzz targets for the Kafka and gRPC request decoders on their seed inputs, both
-/// whole and truncated. The seeds are small generated requests.
+/// Runs the Jazzer fuzz targets on their seed inputs, both whole and truncated.
 ///
 /// With `-Dweir.fuzz.dir=DIRECTORY`, the test also writes the seeds and the class path to that
 /// directory, for use by the fuzzing script `.ci/fuzz`.
@@ -37,6 +38,7 @@ class DecoderFuzzSeedsTest {
                 seeds.add(Arrays.copyOfRange(frame, Integer.BYTES, frame.length));
             }
         }
+        assertThat(seeds).hasSizeGreaterThan(100);
         run("kafka", seeds, KafkaDecoderFuzzTarget::decode);
     }
 
@@ -53,7 +55,28 @@ class DecoderFuzzSeedsTest {
             var batch = RecordRequestFactory.batch(codec, "a", "b".repeat(50));
             seeds.add(withSelector(methods.size(), batch));
         }
+        assertThat(seeds).hasSizeGreaterThan(100);
         run("grpc", seeds, GrpcDecoderFuzzTarget::decode);
+    }
+
+    @Test
+    void schemaParsersAcceptSeeds() throws IOException {
+        run("schemas", SchemaFuzzTarget.seeds(), SchemaFuzzTarget::decode);
+    }
+
+    @Test
+    void restParserAcceptsSeeds() throws IOException {
+        run("rest", RestRequestFuzzTarget.seeds(), RestRequestFuzzTarget::decode);
+    }
+
+    @Test
+    void manifestDecodersAcceptSeeds() throws IOException {
+        run("manifests", ManifestFuzzTarget.seeds(), ManifestFuzzTarget::decode);
+    }
+
+    @Test
+    void logRecoveryAcceptsSeeds() throws IOException {
+        run("segments", SegmentFuzzTarget.seeds(), SegmentFuzzTarget::decode);
     }
 
     private static byte[] withSelector(int selector, ByteBuffer bytes) {
@@ -62,7 +85,7 @@ class DecoderFuzzSeedsTest {
 
     private static void run(String target, List<byte[]> seeds, Predicate<byte[]> decode)
             throws IOException {
-        assertThat(seeds).hasSizeGreaterThan(100).allMatch(decode);
+        assertThat(seeds).isNotEmpty().allMatch(decode);
         for (var seed : seeds) {
             var _ = decode.test(Arrays.copyOf(seed, seed.length / 2));
         }
