@@ -1,4 +1,5 @@
-# Runs .ci/run for each change. Every night and on demand, it runs all shards and measures the coverage instead.
+# Runs .ci/run for each change. Every night and on demand, it instead runs the checks, all shards and further simulator
+# seeds in parallel jobs, fuzzes the parsers and measures the coverage.
 # "Test tiers" in CONTRIBUTING.md explains the tiers and the shards.
 name: CI
 
@@ -19,16 +20,45 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  test:
+  # Lists the arguments of .ci/run for each job of "test".
+  plan:
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 120 || 330 }}
+    timeout-minutes: 5
+    outputs:
+      commands: ${{ steps.list.outputs.commands }}
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - id: list
+        # An explicit shell has the option pipefail.
+        shell: bash
+        run: |
+          case $GITHUB_EVENT_NAME in
+            push | pull_request) commands='["since"]' ;;
+            *)
+              commands=$(.ci/run shards | jq --null-input --raw-input --compact-output \
+                --arg seeds "seeds $((GITHUB_RUN_ID * 500)) 500" '["checks", $seeds, "shard " + inputs]')
+              ;;
+          esac
+          echo "commands=$commands" >>"$GITHUB_OUTPUT"
+
+  test:
+    needs: plan
+    strategy:
+      # One failed shard must not hide another.
+      fail-fast: false
+      matrix:
+        command: ${{ fromJSON(needs.plan.outputs.commands) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
     env:
       # Enables the part of TransactionalUpgradeIT that downloads franz-go from Go's module proxy.
       WEIR_TEST_FRANZ_GO: "true"
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
-          # The number of commits selects the shard, and the shard "upgrade" builds an earlier commit.
+          # The number of commits selects the shard. The linters and the shard "upgrade" use earlier commits.
           fetch-depth: 0
           persist-credentials: false
       # Only this job uses the cache. The other jobs need fewer artifacts, and would store an incomplete one.
@@ -54,12 +84,14 @@ jobs:
           sudo mkdir -p /root/.m2
           sudo mount --bind ~/.m2 /root/.m2
       # Shards need root, because they install packages and create network namespaces and loop devices.
-      - name: Run the checks and one shard
-        if: github.event_name == 'push' || github.event_name == 'pull_request'
-        run: sudo --preserve-env=JAVA_HOME,WEIR_TEST_FRANZ_GO env "PATH=$PATH" .ci/run
-      - name: Run the checks and all shards
-        if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
-        run: sudo --preserve-env=JAVA_HOME,WEIR_TEST_FRANZ_GO env "PATH=$PATH" .ci/run all
+      - name: Run .ci/run
+        env:
+          COMMAND: ${{ matrix.command }}
+          # Only a push and a pull request have a base.
+          BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
+        run: |
+          read -ra arguments <<<"$COMMAND $BASE"
+          sudo --preserve-env=JAVA_HOME,WEIR_TEST_FRANZ_GO env "PATH=$PATH" .ci/run "${arguments[@]}"
       - name: Restore the ownership of the cache and the reports
         if: always()
         run: sudo chown -R "$(id -u):$(id -g)" ~/.m2 .
@@ -67,10 +99,39 @@ jobs:
         if: failure()
         uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
-          name: test-reports
+          name: test-reports-${{ strategy.job-index }}
           path: |
             */target/*-reports/
             examples/*/target/*-reports/
+          retention-days: 14
+
+  fuzz:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    strategy:
+      fail-fast: false
+      matrix:
+        target: [kafka, grpc, schemas, rest, manifests, segments]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
+        with:
+          distribution: temurin
+          java-version: "25"
+      - name: Fuzz for ten minutes
+        run: .ci/fuzz ${{ matrix.target }}
+      - name: Upload the input of the finding
+        if: failure()
+        uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with:
+          name: fuzz-${{ matrix.target }}
+          path: |
+            target/fuzz/crash-*
+            target/fuzz/oom-*
+            target/fuzz/timeout-*
           retention-days: 14
 
   coverage:
