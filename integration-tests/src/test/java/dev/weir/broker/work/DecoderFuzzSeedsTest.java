@@ -85,8 +85,9 @@ class DecoderFuzzSeedsTest {
 
     private static void run(String target, List<byte[]> seeds, Predicate<byte[]> decode)
             throws IOException {
-        assertThat(seeds).isNotEmpty().allMatch(decode);
+        assertThat(seeds).isNotEmpty();
         for (var seed : seeds) {
+            assertThat(decode.test(seed)).as("seed %d", seeds.indexOf(seed)).isTrue();
             var _ = decode.test(Arrays.copyOf(seed, seed.length / 2));
         }
         var directory = System.getProperty("weir.fuzz.dir");

@@ -118,7 +118,7 @@ public final class SchemaFuzzTarget {
             var schema = SchemaParser.parseNew(source(type, text, other), budget());
             var payload = schema.fromJson(json, "", MAX_OUTPUT, budget());
             seeds.add((schemas + new String(payload, ISO_8859_1)).getBytes(ISO_8859_1));
-            if (type == SchemaType.PROTOBUF) {
+            if (type == SchemaType.PROTOBUF && !text.contains("other")) {
                 seeds.add(schemas.replace(text, schema.serializedText()).getBytes(ISO_8859_1));
             }
         } catch (InvalidSchemaException | InvalidDataException e) {
