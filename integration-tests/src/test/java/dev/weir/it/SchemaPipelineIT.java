@@ -92,7 +92,7 @@ class SchemaPipelineIT {
                         "--bootstrap",
                         address);
         assertThat(invalid.exitCode()).isNotZero();
-        assertThat(invalid.err()).contains("record 0 is invalid");
+        assertThat(invalid.err()).contains("line 1: the value names no schema");
 
         var query = PipelineExample.file("flink/query.sql");
         assertThat(PipelineExample.runSql(query, address, "http://" + address))
