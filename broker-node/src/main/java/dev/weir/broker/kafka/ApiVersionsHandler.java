@@ -39,6 +39,7 @@ final class ApiVersionsHandler implements KafkaApiHandler<ApiVersionsRequestData
     @Override
     public void handle(ApiVersionsRequestData request, KafkaCall call) {
         var error = check(request, call.version());
+        call.setJavaClient(request.clientSoftwareName().equals("apache-kafka-java"));
         call.respond(
                 error == Errors.NONE
                         ? buildResponse(handlers, error)

@@ -383,6 +383,16 @@ final class InFlightRequest implements KafkaCall {
     }
 
     @Override
+    public boolean isJavaClient() {
+        return host.isJavaClient;
+    }
+
+    @Override
+    public void setJavaClient(boolean isJavaClient) {
+        host.isJavaClient = isJavaClient;
+    }
+
+    @Override
     public long connectionNumber() {
         return host.number();
     }

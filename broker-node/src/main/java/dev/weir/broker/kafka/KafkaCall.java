@@ -23,6 +23,12 @@ public interface KafkaCall {
     /// Returns the client id, or an empty string if there is none.
     String clientId();
 
+    /// Returns whether the connection's `ApiVersions` request named Kafka's Java library (KIP-511).
+    boolean isJavaClient();
+
+    /// Sets [#isJavaClient] for the connection.
+    void setJavaClient(boolean isJavaClient);
+
     /// Returns the API version of the request and its response.
     short version();
 

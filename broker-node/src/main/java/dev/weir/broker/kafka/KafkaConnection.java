@@ -114,6 +114,9 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
     /// Whether [#stop] was called. The event loop can read a request before it runs that task.
     private volatile boolean isStopRequested;
 
+    /// See [KafkaCall#isJavaClient].
+    volatile boolean isJavaClient;
+
     /// Whether the connection stays open until its next request.
     private boolean isAwaitingRetry;
 

@@ -13,6 +13,8 @@ import dev.weir.client.WeirClient;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
@@ -118,6 +120,19 @@ class KafkaControlledShutdownTest {
         assertThat(brokers(null)).containsExactly(1, 2);
     }
 
+    /// The share consumer would fetch from the stopped node until it is no longer listed.
+    @Test
+    @Tag("long")
+    void metadataOmitsTheNodeForJavaClients() {
+        cluster.stop(STOPPED);
+        var topics = List.of(new MetadataRequestTopic().setName(TOPIC));
+
+        await("the node is omitted")
+                .until(() -> !brokers("apache-kafka-java", topics).contains(STOPPED));
+
+        assertThat(brokers("librdkafka", topics)).containsExactly(1, 2, STOPPED);
+    }
+
     @Test
     @Tag("long")
     void shutdownEndsIfTheConsumerDoesNotRetry() {
@@ -141,7 +156,16 @@ class KafkaControlledShutdownTest {
     }
 
     private List<Integer> brokers(List<MetadataRequestTopic> topics) {
+        return brokers("other", topics);
+    }
+
+    private List<Integer> brokers(String software, List<MetadataRequestTopic> topics) {
         try (var client = new RawKafkaClient(cluster.node(1).port())) {
+            var versions =
+                    new ApiVersionsRequestData()
+                            .setClientSoftwareName(software)
+                            .setClientSoftwareVersion("1");
+            client.call(KafkaApi.API_VERSIONS, 3, versions, new ApiVersionsResponseData());
             var request = new MetadataRequestData().setTopics(topics);
             return client
                     .call(KafkaApi.METADATA, VERSION, request, new MetadataResponseData())

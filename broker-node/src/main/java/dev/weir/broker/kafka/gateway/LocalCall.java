@@ -30,6 +30,16 @@ record LocalCall<R>(KafkaCall outer, RequestContext caller, CompletableFuture<Re
     }
 
     @Override
+    public boolean isJavaClient() {
+        return outer.isJavaClient();
+    }
+
+    @Override
+    public void setJavaClient(boolean isJavaClient) {
+        outer.setJavaClient(isJavaClient);
+    }
+
+    @Override
     public short version() {
         return outer.version();
     }

@@ -109,7 +109,7 @@ public final class MetadataHandler implements KafkaApiHandler<MetadataRequestDat
                 new MetadataResponseData()
                         .setClusterId(node.clusterId())
                         .setControllerId(node.controllerId());
-        for (var broker : brokers(request)) {
+        for (var broker : brokers(request, call)) {
             response.brokers()
                     .add(
                             new MetadataResponseBroker()
@@ -146,8 +146,11 @@ public final class MetadataHandler implements KafkaApiHandler<MetadataRequestDat
     /// A node that has shut down stays listed for producers and consumers, which name their topics
     /// and may still regard it as their coordinator. Admin clients name no topic when they look up
     /// the brokers.
-    private List<KafkaClusterView.Broker> brokers(MetadataRequestData request) {
-        var brokers = node.brokersWithRecentlyFenced();
+    ///
+    /// Kafka's Java clients never get a fenced node. They find a new coordinator without it, and
+    /// their share consumer keeps fetching from a former leader for as long as it is listed.
+    private List<KafkaClusterView.Broker> brokers(MetadataRequestData request, KafkaCall call) {
+        var brokers = call.isJavaClient() ? node.brokers() : node.brokersWithRecentlyFenced();
         boolean namesTopics = request.topics() != null && !request.topics().isEmpty();
         return namesTopics ? brokers : node.withoutShutDown(brokers);
     }
