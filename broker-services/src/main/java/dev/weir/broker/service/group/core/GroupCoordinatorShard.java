@@ -400,8 +400,7 @@ public final class GroupCoordinatorShard
 
     @Override
     public List<GroupEffect> takeImmediateEffects() {
-        return shareGroups.takeImmediateEffects(
-                transactions == null ? List.of() : transactions.takeImmediateEffects());
+        return transactions == null ? List.of() : transactions.takeImmediateEffects();
     }
 
     private ResourceOwner ownerOf(String name) {

@@ -17,7 +17,6 @@ import dev.weir.metadata.image.ClusterImage;
 
 import org.jspecify.annotations.Nullable;
 
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -49,7 +48,6 @@ final class ShareGroupTable {
     private final SortedMap<String, HostedGroup> groups = new TreeMap<>();
     private final SortedSet<String> dirtyGroups = new TreeSet<>();
     private final DeadlineIndex deadlines = new DeadlineIndex();
-    private final List<GroupEffect> immediateEffects = new ArrayList<>();
 
     // Empty after the load.
     private final SortedMap<String, StoredShareGroup> replayed = new TreeMap<>();
@@ -187,17 +185,6 @@ final class ShareGroupTable {
         }
     }
 
-    /// Removes the responses that need not wait for the log, and returns them after `others`.
-    List<GroupEffect> takeImmediateEffects(List<GroupEffect> others) {
-        if (immediateEffects.isEmpty()) {
-            return others;
-        }
-        var taken = new ArrayList<>(others);
-        taken.addAll(immediateEffects);
-        immediateEffects.clear();
-        return taken;
-    }
-
     private void drainDirtyGroups() {
         while (!dirtyGroups.isEmpty()) {
             var name = dirtyGroups.getFirst();
@@ -312,11 +299,6 @@ final class ShareGroupTable {
         @Override
         public void respond(long callId, ShareResult response) {
             result.get().addEffect(new GroupEffect.ShareReply(callId, response));
-        }
-
-        @Override
-        public void respondAtOnce(long callId, ShareResult response) {
-            immediateEffects.add(new GroupEffect.ShareReply(callId, response));
         }
 
         @Override

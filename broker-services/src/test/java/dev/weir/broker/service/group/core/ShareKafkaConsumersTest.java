@@ -231,15 +231,19 @@ class ShareKafkaConsumersTest {
     }
 
     @Test
-    void consumerThatNeverAsksTheOtherLeaderWaitsAgain() {
+    void consumerThatKeepsSkippingTheOtherLeaderWaitsBriefly() {
         var idle = consumer("c", false).get(1);
         leaveRecordsOnlyInFirstPartition();
 
-        for (int partition = 0; partition < 3; partition++) {
+        for (int visit = 0; visit < 3 * 3; visit++) {
             assertThat(outcome(idle.await())).contains(false);
         }
 
-        assertThat(outcome(idle.await())).isEmpty();
+        long wait = idle.await();
+        group.advance(99);
+        assertThat(outcome(wait)).isEmpty();
+        group.advance(1);
+        assertThat(outcome(wait)).contains(false);
     }
 
     @Test

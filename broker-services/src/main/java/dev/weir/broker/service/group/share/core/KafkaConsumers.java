@@ -33,6 +33,10 @@ final class KafkaConsumers {
     /// How long a turn is kept for a session, whose node the consumer may be unable to reach.
     private static final int RESERVATION_MS = 100;
 
+    /// Kafka's client visits its partitions in rotation, but skips a leader that it cannot reach or
+    /// that has yet to confirm an acknowledgement. More referrals would be a busy loop.
+    private static final int MAX_REFERRAL_ROUNDS = 3;
+
     private static final class Consumer {
         final List<Session> sessions = new ArrayList<>();
         @Nullable Session next;
@@ -195,6 +199,11 @@ final class KafkaConsumers {
         return partition != null && partition.hasRecordFor(session.holder);
     }
 
+    /// Returns whether a session keeps its consumer from the records of another leader by waiting.
+    boolean hasRecordsElsewhere(LockHolder holder, ShareDemand demand) {
+        return targetsOf(holder, demand).stream().anyMatch(this::hasRecords);
+    }
+
     /// Returns whether a session should stop waiting, because its consumer would then fetch the
     /// records of another leader.
     boolean tryRefer(LockHolder holder, ShareDemand demand) {
@@ -210,22 +219,23 @@ final class KafkaConsumers {
     }
 
     private boolean tryRefer(LockHolder holder, ShareDemand demand, Predicate<Session> isTarget) {
-        var session = holder.consumerSession;
-        if (session == null || !asksLeadersInTurn(holder, demand)) {
-            return false;
-        }
-        // Kafka's client visits its partitions in rotation. A client that has not reached the
-        // target after a full round never will, and would fetch in a busy loop.
-        int round =
-                session.consumer.sessions.stream()
-                        .mapToInt(each -> each.demand.partitions().size())
-                        .sum();
-        for (var other : othersOf(session)) {
-            if (other.referrals < round && isTarget.test(other)) {
+        for (var other : targetsOf(holder, demand)) {
+            int round =
+                    other.consumer.sessions.stream()
+                            .mapToInt(each -> each.demand.partitions().size())
+                            .sum();
+            if (other.referrals < MAX_REFERRAL_ROUNDS * round && isTarget.test(other)) {
                 other.referrals++;
                 return true;
             }
         }
         return false;
+    }
+
+    private static List<Session> targetsOf(LockHolder holder, ShareDemand demand) {
+        var session = holder.consumerSession;
+        return session == null || !asksLeadersInTurn(holder, demand)
+                ? List.of()
+                : othersOf(session);
     }
 }

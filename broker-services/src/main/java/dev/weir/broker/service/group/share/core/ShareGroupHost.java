@@ -35,9 +35,6 @@ public interface ShareGroupHost {
     /// Responds to a call.
     void respond(long callId, ShareResult result);
 
-    /// Responds to the call that is being handled, without waiting for any commit.
-    void respondAtOnce(long callId, ShareResult result);
-
     /// Responds to a call with an error.
     void reject(long callId, ShareGroupError error);
 

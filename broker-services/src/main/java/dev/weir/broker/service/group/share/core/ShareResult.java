@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.UUID;
 
-/// The response to a [ShareEvent], which is sent after the event's changes are committed, if it has
-/// any. Immutable.
+/// The response to a [ShareEvent], which is sent after the event's changes are committed.
+/// Immutable.
 public sealed interface ShareResult {
 
     /// A success without data.

@@ -61,14 +61,15 @@ final class ShareWaiters {
                 mayAcquireFrom(partitions, holder, request.demand())
                         || (holder.memberId.isEmpty()
                                 && KafkaConsumers.asksLeadersInTurn(holder, request.demand()));
-        if (needsPoll || request.maxWaitMs() == 0) {
+        if (needsPoll || request.maxWaitMs() == 0 || consumers.tryRefer(holder, request.demand())) {
             context.host.respond(callId, new ShareResult.Awaited(needsPoll));
-        } else if (consumers.tryRefer(holder, request.demand())) {
-            // The consumer passes each idle leader for every poll, so a commit would be too slow.
-            context.host.respondAtOnce(callId, new ShareResult.Awaited(false));
         } else if (context.host.admitsState(bytes)) {
             var timeout = context.timers.create(() -> end(session, false));
-            timeout.set(context.nowMs() + request.maxWaitMs());
+            int waitMs =
+                    consumers.hasRecordsElsewhere(holder, request.demand())
+                            ? Math.min(request.maxWaitMs(), WAKE_INTERVAL_MS)
+                            : request.maxWaitMs();
+            timeout.set(context.nowMs() + waitMs);
             waiters.put(session, new Waiter(callId, holder, request.demand(), timeout));
             context.host.chargeState(bytes);
             // The session may take their records when a lock or another session's turn ends.
