@@ -4,7 +4,6 @@ package dev.weir.broker;
 import dev.weir.broker.cluster.formation.ClusterIdChangedException;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
-import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.broker.node.BrokerStartException;
 import dev.weir.broker.node.NodeDirectories;
 import dev.weir.diskspace.DiskSpace;
@@ -79,7 +78,6 @@ public final class NodeSupervisor implements AutoCloseable {
         return Optional.of(
                 new NodeProblem(
                         HealthCode.DISK_FULL,
-                        Severity.BROKEN,
                         "waiting for space in " + paths + ", whose replicas are offline",
                         "Free up %d inodes, and %d MiB more than the size of journal.wal, but never delete that file. Check quotas and thin volumes too. The node then restarts by itself, provided that data.dir is usable and the metadata quorum has a leader."
                                 .formatted(

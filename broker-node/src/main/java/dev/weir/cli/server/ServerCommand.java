@@ -9,7 +9,6 @@ import dev.weir.broker.foundation.config.IgnoredSettings;
 import dev.weir.broker.foundation.logging.Logging;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
-import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.broker.node.NodeDirectories;
 import dev.weir.cli.command.CliErrorHandler;
 import dev.weir.cli.output.JsonBuilder;
@@ -183,7 +182,6 @@ public final class ServerCommand implements Callable<Integer> {
         return Optional.of(
                 new NodeProblem(
                         HealthCode.LOG_OUTPUT_FAILING,
-                        Severity.DEGRADED,
                         "standard error is blocked or rejects writes, so log lines are delayed or"
                                 + " dropped",
                         "Check the process or disk that receives the node's log."));

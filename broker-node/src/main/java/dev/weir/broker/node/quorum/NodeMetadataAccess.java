@@ -16,7 +16,6 @@ import dev.weir.broker.foundation.net.EventLoops;
 import dev.weir.broker.foundation.net.NodeChannels;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
-import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.broker.service.admin.voters.VoterChangeService;
 import dev.weir.common.Endpoint;
 import dev.weir.common.timeline.TimelinePosition;
@@ -230,7 +229,6 @@ public final class NodeMetadataAccess implements AutoCloseable {
                         cause ->
                                 new NodeProblem(
                                         HealthCode.TIMELINE_MISMATCH,
-                                        Severity.BROKEN,
                                         cause,
                                         "Do not replace this node's disk; "
                                                 + TimelineMessages.RUNBOOK

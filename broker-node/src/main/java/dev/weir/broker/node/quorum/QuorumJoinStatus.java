@@ -8,7 +8,6 @@ import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.broker.foundation.config.LoopbackCheck;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
-import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.common.Endpoint;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.QuorumStatus;
@@ -80,7 +79,6 @@ final class QuorumJoinStatus {
         return Optional.of(
                 new NodeProblem(
                         HealthCode.VOTER_ADDRESS_LOOPBACK,
-                        Severity.DEGRADED,
                         "it connects to voter %d at the loopback address %s, but that node runs on %s"
                                 .formatted(voterId, address, internal.host()),
                         "Voter %d cannot rejoin the quorum after a restart. Put its real address in quorum.listen.address and in its own entry of quorum.voters on node %d, and restart that node."

@@ -8,7 +8,6 @@ import dev.weir.broker.foundation.metadata.TimelineMessages;
 import dev.weir.broker.foundation.metadata.VoterMetadataReplica;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
-import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.common.timeline.TimelineRelation;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.metadata.quorum.MetadataQuorum;
@@ -90,7 +89,6 @@ final class VoterMetadataAccess implements AutoCloseable {
                         difference ->
                                 new NodeProblem(
                                         HealthCode.METADATA_DIVERGED,
-                                        Severity.BROKEN,
                                         difference,
                                         VoterAdmissionGate.DIVERGENCE_REMEDY + "."));
     }
@@ -109,7 +107,6 @@ final class VoterMetadataAccess implements AutoCloseable {
         return Optional.of(
                 new NodeProblem(
                         HealthCode.TIMELINE_MISMATCH,
-                        Severity.BROKEN,
                         "node(s) %s %s; they may hold records that the cluster does not serve"
                                 .formatted(mismatches.keySet(), cause),
                         "Stop the producers, and do not replace the disks of these nodes; %s. This finding ends when they join, or %d minutes after their last call."
@@ -130,7 +127,6 @@ final class VoterMetadataAccess implements AutoCloseable {
                         host ->
                                 new NodeProblem(
                                         HealthCode.DUPLICATE_NODE_ID,
-                                        Severity.DEGRADED,
                                         "a second process with node.id=%d runs on %s and waits to be added as a voter"
                                                 .formatted(nodeId, host),
                                         "The running node is unaffected. Stop the second process;"

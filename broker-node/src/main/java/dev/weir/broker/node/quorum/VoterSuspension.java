@@ -3,7 +3,6 @@ package dev.weir.broker.node.quorum;
 
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
-import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.diskspace.DiskShortage;
 import dev.weir.diskspace.DiskSpace;
 import dev.weir.metadata.HaltCallback;
@@ -138,7 +137,6 @@ final class VoterSuspension {
                 ? Optional.of(
                         new NodeProblem(
                                 HealthCode.DISK_FULL,
-                                Severity.BROKEN,
                                 "the metadata disk is full, so the node has stopped voting",
                                 remedy))
                 : Optional.empty();

@@ -6,7 +6,6 @@ import dev.weir.broker.foundation.limits.ResourceUsageRegistry;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
-import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.broker.service.group.core.GroupMemoryBudget;
 import dev.weir.broker.service.group.core.NodeGroupMemory;
 import dev.weir.common.limits.FairShare;
@@ -202,7 +201,6 @@ public final class ResourceOwnerMonitor {
         return Optional.of(
                 new NodeProblem(
                         HealthCode.CLIENT_AT_MEMORY_LIMIT,
-                        Severity.DEGRADED,
                         holdings.toString(),
                         "The largest owners are delayed or refused first. 'weir cluster usage'"
                                 + " shows them. Reduce their use, set a quota, stop a user with"

@@ -8,7 +8,6 @@ import dev.weir.broker.foundation.config.BrokerConfigKey;
 import dev.weir.broker.foundation.problem.NodeProblemRegistry;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
-import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigUnit;
@@ -89,7 +88,6 @@ public final class RetentionWarningMonitor {
     static NodeProblem pending(List<Integer> unreported) {
         return new NodeProblem(
                 HealthCode.TOPIC_DEFAULTS_PENDING,
-                Severity.DEGRADED,
                 "default retention is suspended until node(s) %s have reported the topic defaults from their configuration files"
                         .formatted(unreported),
                 "Start these nodes with this version. If one will not return, remove it with 'weir"
@@ -126,7 +124,6 @@ public final class RetentionWarningMonitor {
         return Optional.of(
                 new NodeProblem(
                         HealthCode.TOPIC_DEFAULTS_DIFFER,
-                        Severity.DEGRADED,
                         "topic defaults in its configuration file are ignored: "
                                 + String.join("; ", differences),
                         "Remove these lines from the file and restart the node, or give the cluster the file's values with '%s'."
@@ -152,7 +149,6 @@ public final class RetentionWarningMonitor {
     private static NodeProblem quarantined(NodeQuarantine.Usage usage) {
         return new NodeProblem(
                 HealthCode.RECORDS_QUARANTINED,
-                Severity.DEGRADED,
                 "the quarantine holds %s (%s); its records are not served, and may be the last copy of committed records"
                         .formatted(
                                 count(usage.entries(), "log"),
@@ -168,8 +164,7 @@ public final class RetentionWarningMonitor {
                         .toList();
         return new NodeProblem(
                 HealthCode.ORPHANED_PARTITIONS,
-                Severity.DEGRADED,
-                "the cluster's metadata lacks %s in %s, whose records are kept but not served; the metadata may have been reformatted or rolled back, or this node missed a deletion or a reassignment below feature level 7"
+                "the cluster's metadata lacks %s in %s, whose records are kept but not served; the metadata may have been reformatted or rolled back"
                         .formatted(
                                 count(orphans.size(), "partition"), String.join(", ", directories)),
                 QUARANTINE_REMEDY);

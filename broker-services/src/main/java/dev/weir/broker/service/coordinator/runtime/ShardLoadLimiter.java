@@ -8,7 +8,6 @@ import dev.weir.broker.foundation.limits.memory.ParentMemoryBudget;
 import dev.weir.broker.foundation.problem.NodeProblemRegistry;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
-import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.common.TopicIdPartition;
 
 import java.util.HashMap;
@@ -116,7 +115,6 @@ public final class ShardLoadLimiter {
         problems.raise(
                 new NodeProblem(
                         HealthCode.COORDINATOR_STATE_TOO_LARGE,
-                        Severity.BROKEN,
                         "the groups, transactional ids or schemas in %d partition(s) of %s are unavailable, because the node's coordinators would need more than the %d bytes of heap that they can get"
                                 .formatted(
                                         refused.size(),
