@@ -4,7 +4,6 @@ package dev.weir.broker.service.remote.read;
 import dev.weir.broker.foundation.error.MessageSanitizer;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
-import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.broker.service.remote.RemoteLogLeaders;
 import dev.weir.broker.service.remote.RemoteStorage;
 import dev.weir.common.TopicIdPartition;
@@ -133,10 +132,7 @@ public final class RemoteReadService implements RemoteReader, AutoCloseable {
                         : "Check the object store, and this node's connection and credentials."
                                 + " Consumers continue by themselves.";
         return new NodeProblem(
-                HealthCode.REMOTE_READ_FAILING,
-                Severity.DEGRADED,
-                MessageSanitizer.message(message),
-                remedy);
+                HealthCode.REMOTE_READ_FAILING, MessageSanitizer.message(message), remedy);
     }
 
     /// Frees the cache.

@@ -3,7 +3,6 @@ package dev.weir.broker.service.remote.upload;
 
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
-import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.config.TieringConfigKeys;
 import dev.weir.diskspace.DiskSpace;
@@ -180,7 +179,6 @@ final class RemoteLogManager implements ImageListener {
                     List.of(
                             new NodeProblem(
                                     HealthCode.REMOTE_UPLOAD_STUCK,
-                                    Severity.DEGRADED,
                                     "uploads are stuck because of an internal error",
                                     "See the node's log."));
         }

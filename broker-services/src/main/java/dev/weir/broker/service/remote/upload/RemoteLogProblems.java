@@ -3,7 +3,6 @@ package dev.weir.broker.service.remote.upload;
 
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.NodeProblem;
-import dev.weir.broker.foundation.problem.core.Severity;
 import dev.weir.common.text.DisplayText;
 import dev.weir.remote.core.LostOffsets;
 
@@ -39,7 +38,6 @@ final class RemoteLogProblems {
                                 text ->
                                         new NodeProblem(
                                                 HealthCode.REMOTE_LOG_CONFLICT,
-                                                Severity.BROKEN,
                                                 "the object store contradicts the metadata of "
                                                         + text
                                                         + backlog,
@@ -54,7 +52,6 @@ final class RemoteLogProblems {
                                 text ->
                                         new NodeProblem(
                                                 HealthCode.REMOTE_UPLOAD_STUCK,
-                                                Severity.DEGRADED,
                                                 "uploads are stuck for " + text + backlog,
                                                 "Check the object store, the node's credentials and"
                                                     + " remote.log.manager.copy.max.bytes.per.second."
@@ -68,7 +65,6 @@ final class RemoteLogProblems {
                                 text ->
                                         new NodeProblem(
                                                 HealthCode.REMOTE_RECORDS_LOST,
-                                                Severity.DEGRADED,
                                                 "the object store lacks records of " + text + trend,
                                                 "Put missing objects back, and check the bucket's"
                                                     + " lifecycle rules. Otherwise move consumers"
@@ -83,7 +79,6 @@ final class RemoteLogProblems {
                                 text ->
                                         new NodeProblem(
                                                 HealthCode.REMOTE_CLEANUP_STUCK,
-                                                Severity.DEGRADED,
                                                 "cannot clean up the objects of " + text,
                                                 "Check the object store, and that the node may list"
                                                         + " and delete objects. See"
