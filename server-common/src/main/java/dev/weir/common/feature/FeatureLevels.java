@@ -9,10 +9,6 @@ public final class FeatureLevels {
     /// raises the level of older metadata before it makes any other decision.
     public static final int MIN_WEIR_VERSION_LEVEL = 13;
 
-    /// The level from which `__consumer_offsets` may contain share groups, and the metadata their
-    /// settings for retries, ordering and dead letters. It adds no type of metadata record.
-    public static final int SHARE_GROUPS_LEVEL = 11;
-
     /// The level of every format and protocol that release 0.1.0, which ends at level 13, cannot
     /// read: manual placements, the acknowledgement of records that a group has missed, the
     /// bucket's addressing style and encryption, and inferred drafts of JSON schemas. A release
