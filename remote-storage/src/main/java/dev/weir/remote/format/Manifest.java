@@ -219,17 +219,20 @@ public record Manifest(
     ///
     /// @throws RemoteFormatException if the bytes are not that manifest
     public static Manifest decode(ObjectId id, byte[] bytes) {
-        return RemoteFrames.decode(
-                KIND,
-                "manifest " + id,
-                bytes,
-                in ->
-                        new Manifest(
-                                RemoteFrames.readId(in, id),
-                                ManifestTopic.readFrom(in),
-                                in.getLong(),
-                                RemoteFrames.readList(in, PageSummary::readFrom),
-                                RemoteFrames.readList(in, DataEntry::readFrom)));
+        return RemoteFrames.decode(KIND, "manifest " + id, bytes, in -> readFrom(in, id));
+    }
+
+    private static Manifest readFrom(ByteBuffer in, ObjectId id) {
+        var manifest =
+                new Manifest(
+                        RemoteFrames.readId(in, id),
+                        ManifestTopic.readFrom(in),
+                        in.getLong(),
+                        RemoteFrames.readList(in, PageSummary::readFrom),
+                        RemoteFrames.readList(in, DataEntry::readFrom));
+        // Rejects a size or a leader epoch that could not be committed.
+        var _ = manifest.toState();
+        return manifest;
     }
 
     private static List<ManifestRange> concat(List<PageSummary> pages, List<DataEntry> entries) {

@@ -128,6 +128,19 @@ class ManifestTest {
     }
 
     @Test
+    void rejectsASizeOrEpochThatCouldNotBeCommitted() {
+        for (var page :
+                List.of(
+                        new PageSummary(ID, 0, 5, 2, /* sizeBytes= */ -1, 0, 0),
+                        new PageSummary(ID, 0, 5, /* lastLeaderEpoch= */ -2, 1, 0, 0))) {
+            var bytes = new Manifest(ID, TOPIC, 0, List.of(page), List.of()).encode();
+            assertThatThrownBy(() -> Manifest.decode(ID, bytes))
+                    .isInstanceOf(RemoteFormatException.class)
+                    .hasMessageContaining("must be at least");
+        }
+    }
+
+    @Test
     void staysBelow100KiBForOneTiB() {
         var entries = LongStream.range(0, 33 * 1024 - 1).mapToObj(i -> entry(i, i + 1, i)).toList();
         var paginated =
