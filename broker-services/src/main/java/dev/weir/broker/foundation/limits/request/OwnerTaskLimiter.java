@@ -8,8 +8,6 @@ import dev.weir.common.limits.OwnerLedger;
 import dev.weir.common.limits.OwnerQueue;
 import dev.weir.common.limits.ResourceOwner;
 
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -116,15 +114,23 @@ public final class OwnerTaskLimiter {
         // Below the total limit, the other owners wait only for their own tasks.
         boolean wasAtTotalLimit = running.total() == maxTotal;
         running.add(owner, -1);
-        var next =
-                wasAtTotalLimit && !waiting.isEmpty()
-                        ? Collections.min(
-                                waiting.owners(), Comparator.comparingLong(running::heldBy))
-                        : owner;
+        var next = wasAtTotalLimit && !waiting.isEmpty() ? ownerWithFewestTasks() : owner;
         if (waiting.sizeOf(next) > 0 && hasCapacityFor(next)) {
             running.add(next, 1);
             // On another thread, so that tasks that end at once do not recurse.
             Thread.startVirtualThread(waiting.take(next));
         }
+    }
+
+    /// Returns the first in turn among the waiting owners with the fewest running tasks.
+    @GuardedBy("this")
+    private ResourceOwner ownerWithFewestTasks() {
+        var fewest = waiting.nextOwner();
+        for (var owner : waiting.owners()) {
+            if (running.heldBy(owner) < running.heldBy(fewest)) {
+                fewest = owner;
+            }
+        }
+        return fewest;
     }
 }

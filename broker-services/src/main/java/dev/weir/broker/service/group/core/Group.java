@@ -157,9 +157,8 @@ final class Group {
         }
         var before = membership();
         switch (event) {
-            case GroupEvent.ConsumerEvent request ->
-                    dispatcher(image).handle(request, time, result);
-            case GroupEvent.Classic(var request) -> dispatcher(image).handle(request, time, result);
+            case GroupEvent.ConsumerEvent request -> dispatcher().handle(request, time, result);
+            case GroupEvent.Classic(var request) -> dispatcher().handle(request, time, result);
             case GroupEvent.OffsetCommit request -> commitOffsets(request, image, result);
             case GroupEvent.TransactionalCommit request -> {
                 // A read that has waited for the previous transaction must not see this one.
@@ -219,7 +218,7 @@ final class Group {
         }
     }
 
-    private MemberRequestDispatcher dispatcher(ClusterImage image) {
+    private MemberRequestDispatcher dispatcher() {
         return new MemberRequestDispatcher(name, contents, consumers, classic);
     }
 
