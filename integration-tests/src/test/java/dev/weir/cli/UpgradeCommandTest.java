@@ -157,6 +157,8 @@ class UpgradeCommandTest {
                     "node 2 (down)");
 
             run(node, "cluster remove-broker 2").succeeded();
+            var encrypt = "cluster config --config remote.storage.sse=AES256";
+            assertRefused(run(node, encrypt), "FEATURE_LEVEL_TOO_LOW", "needs feature level 14");
             assertRefused(
                     run(node, "cluster upgrade --finalize"),
                     "older versions would no longer start",
@@ -166,6 +168,7 @@ class UpgradeCommandTest {
 
             assertThat(run(node, "cluster upgrade --finalize --yes").succeeded())
                     .contains("raised from 13 to " + MAX_LEVEL);
+            run(node, encrypt).succeeded();
             assertThat(run(node, "cluster upgrade --finalize").succeeded())
                     .contains("already " + MAX_LEVEL);
             assertThat(run(node, "cluster upgrade").succeeded())

@@ -124,6 +124,18 @@ class KafkaApiVersionsTest {
         assertThat(features.find("share.version").maxVersionLevel()).isEqualTo((short) 2);
     }
 
+    /// Clients fail if they see only some of the versions of KIP-890.
+    @Test
+    void announcesAllVersionsOfTransactionVersion2() {
+        var response = versions(cluster.member(1), null, NO_NODE);
+
+        assertThat(response.finalizedFeatures().find("transaction.version").maxVersionLevel())
+                .isEqualTo((short) 2);
+        assertThat(Stream.of(KafkaApi.PRODUCE, KafkaApi.END_TXN, KafkaApi.TXN_OFFSET_COMMIT))
+                .extracting(api -> (int) response.apiKeys().find(api.key()).maxVersion())
+                .containsExactly(12, 5, 5);
+    }
+
     @Test
     void neitherAnnouncesNorAcceptsVersionsThatOnlyTheLibraryKnows() {
         var node = cluster.member(1);
