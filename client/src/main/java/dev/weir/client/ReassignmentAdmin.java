@@ -19,9 +19,7 @@ import java.util.Map;
 /// the background, and [#list] shows the progress. With `validateOnly`, a method returns the plan
 /// that it would carry out, and changes nothing.
 ///
-/// Thread-safe. Methods block, and throw a [ClientException] as those of [Admin] do. Changes are
-/// rejected with `FEATURE_LEVEL_TOO_LOW` in an upgraded cluster until the upgrade has been
-/// finalized.
+/// Thread-safe. Methods block, and throw a [ClientException] as those of [Admin] do.
 public interface ReassignmentAdmin {
 
     /// Sets the target replicas of partitions, replacing any previous targets. An invalid request

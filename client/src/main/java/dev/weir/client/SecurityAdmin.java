@@ -24,8 +24,7 @@ import java.util.List;
 ///
 /// Thread-safe. Methods block, and throw a [ClientException] as those of [Admin] do. Changing users
 /// or ACLs requires `ALTER` on the cluster, and listing them requires `DESCRIBE`. Changing quotas
-/// requires `ALTER_CONFIGS`, and listing them requires `DESCRIBE_CONFIGS`. Changes are rejected
-/// with `FEATURE_LEVEL_TOO_LOW` in an upgraded cluster until the upgrade has been finalized.
+/// requires `ALTER_CONFIGS`, and listing them requires `DESCRIBE_CONFIGS`.
 public interface SecurityAdmin {
 
     /// Returns the principal as which a node sees this client. Requires no permission.
