@@ -281,7 +281,9 @@ final class ShareSimulation extends CoordinatorSimulation {
     /// Makes the group forget deliveries. Either an unclean election truncates the offsets log, or
     /// all state disappears without a trace in the metadata, as in a deletion of the group.
     void loseState() {
-        boolean isDeletion = engine.chance(400);
+        // A truncation would bring back the locks of an unanswered poll, which the checker cannot
+        // know. A Kafka consumer that has since received the same records may acknowledge them.
+        boolean isDeletion = engine.chance(400) || endsWithUnansweredKafkaPoll(checkpoint);
         engine.trace(isDeletion ? "the group is deleted" : "the offsets log is truncated");
         if (isDeletion) {
             checkpoint = Checkpoint.EMPTY;
@@ -290,6 +292,18 @@ final class ShareSimulation extends CoordinatorSimulation {
         history.rollBack(checkpoint.historySize());
         metadata().lead(randomNode().id(), !isDeletion);
         sessions.forEach(SimShareSession::joinAsNew);
+    }
+
+    private boolean endsWithUnansweredKafkaPoll(Checkpoint kept) {
+        var isAnswered = new TreeMap<ShareSessionId, Boolean>();
+        for (var entry : history.entries().subList(0, kept.historySize())) {
+            if (entry instanceof ShareHistory.Request request
+                    && request.event() instanceof ShareEvent.Poll poll) {
+                isAnswered.put(poll.session(), history.responseTo(request) != null);
+            }
+        }
+        return isAnswered.entrySet().stream()
+                .anyMatch(each -> each.getKey().isKafka() && !each.getValue());
     }
 
     /// Often has an operator restart Kafka's consumers and acknowledge the losses soon.
