@@ -26,7 +26,6 @@ import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.apache.ratis.thirdparty.io.grpc.Status;
-import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCalls;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
@@ -327,16 +326,7 @@ public final class VoterAdmissionGate implements AutoCloseable {
     private Outcome exchange(LocalRaftLogReader local, String peer, VoterStatusClient caller) {
         try {
             var before = state();
-            try {
-                compareWith(local, peer, caller, false);
-            } catch (StatusRuntimeException e) {
-                if (e.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
-                    throw e;
-                }
-                synchronized (this) {
-                    admission.onUnsupported(peer);
-                }
-            }
+            compareWith(local, peer, caller, false);
             refresh(local);
             writer.persist(Long.MAX_VALUE);
             synchronized (this) {

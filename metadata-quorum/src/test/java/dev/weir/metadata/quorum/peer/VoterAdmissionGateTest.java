@@ -11,17 +11,21 @@ import dev.weir.metadata.identity.MetadataDirectory;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.peer.core.LogDivergence;
+import dev.weir.metadata.quorum.peer.core.RaftLogPosition;
+import dev.weir.metadata.quorum.peer.core.RaftState;
 import dev.weir.metadata.quorum.peer.core.VoterIntegrityState;
+import dev.weir.metadata.quorum.peer.core.VoterPeerStatus;
 import dev.weir.metadata.v1.VoterStatusRequest;
+import dev.weir.metadata.v1.VoterStatusResponse;
 
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.io.grpc.Server;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
-import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCalls;
+import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -37,10 +41,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /// Tests a [VoterAdmissionGate] on a fake, empty Raft log whose voter set the test controls.
@@ -125,7 +131,7 @@ class VoterAdmissionGateTest {
     void voteWaitsForThreeCallsToRunningVoterThatDoesNotRespond() throws IOException {
         var confirming = openWithConfirmingVoter();
         var calls = new AtomicInteger();
-        var slow = serve(3, calls::incrementAndGet, false);
+        var slow = serve(3, _ -> calls.incrementAndGet());
 
         voters = () -> List.of(self, confirming, slow);
 
@@ -162,34 +168,65 @@ class VoterAdmissionGateTest {
         }
     }
 
-    /// A voter without the status service is trusted, so it completes a majority.
+    /// Opens the gate with a second voter that confirms its start, and so completes a majority.
     private RaftPeer openWithConfirmingVoter() throws IOException {
-        var confirming = serve(2, () -> {}, true);
-        voters = () -> List.of(self, confirming);
         open(() -> ClusterImage.EMPTY);
+        var gateStart = askGateForItsStart();
+        var start = UUID.randomUUID();
+        var confirming =
+                serve(
+                        2,
+                        observer -> {
+                            observer.onNext(confirmation(start, gateStart));
+                            observer.onCompleted();
+                        });
+        voters = () -> List.of(self, confirming);
         await().until(() -> gate.canVote(name(2), VOTE));
         return confirming;
     }
 
-    /// Starts a server that fails each status call as unimplemented, or never responds.
-    private RaftPeer serve(int nodeId, Runnable onCall, boolean responds) throws IOException {
+    private UUID askGateForItsStart() throws IOException {
+        var request =
+                VoterStatusRequest.newBuilder()
+                        .setCaller(name(2))
+                        .setTarget(directory.identity().peerId())
+                        .build();
+        var address = "127.0.0.1:" + listen(gate.service());
+        var response = VoterStatusClient.callOnce(VoterConnections.PLAINTEXT, address, request);
+        return UUID.fromString(response.getStart());
+    }
+
+    /// Returns the status of a voter with the same voters and the same empty log as the gate. If
+    /// its log were longer, the gate would use its voters instead of those that the test sets.
+    private VoterStatusResponse confirmation(UUID start, UUID gateStart) {
+        var addresses = new TreeMap<String, String>();
+        voters.get().forEach(voter -> addresses.put(voter.getId().toString(), voter.getAddress()));
+        var raft = new RaftState(0, false, RaftLogPosition.NONE, -1, addresses);
+        var callerStart = Optional.of(gateStart);
+        var status =
+                new VoterPeerStatus(
+                        start, List.of(start), false, true, raft, callerStart, Optional.empty());
+        return VoterStatusCodec.encode(status).build();
+    }
+
+    /// Starts a voter that passes each status call to `onCall`.
+    private RaftPeer serve(int nodeId, Consumer<StreamObserver<VoterStatusResponse>> onCall)
+            throws IOException {
+        ServerCalls.UnaryMethod<VoterStatusRequest, VoterStatusResponse> method =
+                (_, observer) -> onCall.accept(observer);
         var service =
                 ServerServiceDefinition.builder(VoterAdmissionGate.SERVICE)
-                        .addMethod(
-                                VoterStatusCodec.GET_STATUS,
-                                ServerCalls.asyncUnaryCall(
-                                        (_, observer) -> {
-                                            onCall.run();
-                                            if (responds) {
-                                                observer.onError(
-                                                        Status.UNIMPLEMENTED.asException());
-                                            }
-                                        }))
+                        .addMethod(VoterStatusCodec.GET_STATUS, ServerCalls.asyncUnaryCall(method))
                         .build();
+        return peer(name(nodeId), listen(service));
+    }
+
+    /// Starts a server, and returns its port.
+    private int listen(ServerServiceDefinition service) throws IOException {
         var address = new InetSocketAddress("127.0.0.1", 0);
         var server = NettyServerBuilder.forAddress(address).addService(service).build().start();
         servers.add(server);
-        return peer(name(nodeId), server.getPort());
+        return server.getPort();
     }
 
     private void open(Supplier<ClusterImage> image) {

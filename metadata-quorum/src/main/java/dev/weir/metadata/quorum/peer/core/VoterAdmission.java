@@ -183,13 +183,6 @@ public final class VoterAdmission {
         called.add(peer);
     }
 
-    /// Records that a voter runs a version without these checks. It is trusted, so that a rolling
-    /// upgrade keeps its majority.
-    public void onUnsupported(String peer) {
-        called.add(peer);
-        confirmed.add(peer);
-    }
-
     /// Updates this voter's Raft state, and ends the recovery of a stale voter that has caught up.
     ///
     /// @param isDurable whether the log is flushed up to its end
