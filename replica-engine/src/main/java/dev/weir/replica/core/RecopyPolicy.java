@@ -12,8 +12,7 @@ final class RecopyPolicy {
 
     private RecopyPolicy() {}
 
-    /// Returns whether the follower's log must be reset. A follower of an earlier version never is,
-    /// because it would take the reset for a sign that the leader has lost committed records.
+    /// Returns whether the follower's log must be reset.
     static boolean isRequired(
             ReplicaMessage.OpenSession open,
             long leaderPurgeOffset,
@@ -34,8 +33,7 @@ final class RecopyPolicy {
     /// next one has the same outcome; see `RedundantMarkers`.
     private static boolean mayHaveMissedTombstone(
             ReplicaMessage.OpenSession open, long leaderPurgeOffset) {
-        return open.purgeOffset() != ReplicaMessage.OpenSession.UNKNOWN_PURGE_OFFSET
-                && open.purgeOffset() != leaderPurgeOffset
+        return open.purgeOffset() != leaderPurgeOffset
                 && open.fetchOffset() < Math.max(open.purgeOffset(), leaderPurgeOffset);
     }
 

@@ -73,9 +73,8 @@ class RecopyTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"10, 0", "15, 15", "4, 10", "0, 10", "4, -1"})
-    void continuesLongerLogAndCopyInProgressAndFollowerOfEarlierVersion(
-            long endOffset, long purgeOffset) {
+    @CsvSource({"10, 0", "15, 15", "4, 10", "0, 10"})
+    void continuesLongerLogAndCopyInProgress(long endOffset, long purgeOffset) {
         apply(NODE, 1, List.of(NODE));
 
         open(endOffset, purgeOffset);

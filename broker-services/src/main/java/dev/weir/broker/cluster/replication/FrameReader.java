@@ -219,7 +219,7 @@ final class FrameReader {
         };
     }
 
-    /// Nodes of earlier versions omit the field, which means no limit.
+    /// An absent field means no limit.
     private static long limit(long plusOne) {
         return plusOne <= 0 ? Long.MAX_VALUE : plusOne - 1;
     }

@@ -347,22 +347,14 @@ class FrameMarshallerTest {
     }
 
     @Test
-    void purgeOffsetsSurviveEncodingAndAreUnknownFromAnEarlierVersion() throws IOException {
+    void purgeOffsetsSurviveEncoding() throws IOException {
         var lane = ReplicationLane.IN_SYNC;
         var opens =
                 List.<ReplicaMessage>of(
                         new ReplicaMessage.OpenSession(
                                 SESSION, 2, new UUID(1, 1), lane, 3, 1, 3, false, 9),
                         new ReplicaMessage.OpenSession(
-                                SESSION,
-                                2,
-                                new UUID(1, 1),
-                                lane,
-                                3,
-                                1,
-                                3,
-                                false,
-                                ReplicaMessage.OpenSession.UNKNOWN_PURGE_OFFSET));
+                                SESSION, 2, new UUID(1, 1), lane, 3, 1, 3, false, 0));
         var resets =
                 List.<ReplicaMessage>of(
                         new ReplicaMessage.Reset(
@@ -374,12 +366,11 @@ class FrameMarshallerTest {
                                 9,
                                 true));
 
-        // The generated classes omit zero values, as an earlier version omits the field.
         var request = ReplicateRequest.parseFrom(written(FROM_FOLLOWER, opens));
 
         assertThat(request.getMessagesList())
                 .extracting(message -> message.getOpenSession().getPurgeOffsetPlusOne())
-                .containsExactly(10L, 0L);
+                .containsExactly(10L, 1L);
         assertThat(messages(read(FROM_FOLLOWER, request.toByteArray()))).isEqualTo(opens);
         assertThat(messages(read(FROM_LEADER, written(FROM_LEADER, resets)))).isEqualTo(resets);
     }

@@ -35,7 +35,7 @@ public sealed interface ReplicaMessage {
     /// @param highWatermark the follower's high watermark, from which the leader can detect that it
     ///   lacks committed records
     /// @param isDiskFull whether the follower's last append was rejected for lack of disk space
-    /// @param purgeOffset the purge offset of the follower's log, or [#UNKNOWN_PURGE_OFFSET]
+    /// @param purgeOffset the purge offset of the follower's log
     /// @param copiedHighWatermark that of the follower's log if it has records and has missed an
     ///   unclean election or a quorum recovery, and otherwise [#RECONCILED]
     /// @param fingerprint that of the follower's log, or [LogFingerprint#NONE] if the leader epochs
@@ -53,9 +53,6 @@ public sealed interface ReplicaMessage {
             long copiedHighWatermark,
             LogFingerprint fingerprint)
             implements ToLeader {
-
-        /// The purge offset of a follower whose version does not track it.
-        public static final long UNKNOWN_PURGE_OFFSET = -1;
 
         /// The copied high watermark of a log that has missed no unclean election.
         public static final long RECONCILED = -1;
