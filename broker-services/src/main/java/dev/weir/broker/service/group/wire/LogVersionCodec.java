@@ -30,7 +30,8 @@ public final class LogVersionCodec {
 
     /// Decodes a version.
     ///
-    /// @param isPresent false if an older node wrote the enclosing message, with only `leaderEpoch`
+    /// @param isPresent false if the enclosing message has only `leaderEpoch`, as share records
+    ///   that an earlier version stored do
     public static LogVersion decode(boolean isPresent, ShareLogVersion message, int leaderEpoch) {
         if (!isPresent) {
             return LogVersion.inEpoch(leaderEpoch);
