@@ -322,14 +322,14 @@ class ProducerStateLimitTest {
     }
 
     @Test
-    void followerGetsManyProducersInAnEarlierVersion() {
+    void manyProducersArePackedForTheDiskAndForFollowers() {
         var states = new ProducerStates(100, 0);
         for (int i = 0; i < 20_001; i++) {
             append(states, idOfTenant(i), nowMs);
         }
 
         assertThat(isReadableBeforeVersion3(states.encodeSnapshot())).isFalse();
-        assertThat(isReadableBeforeVersion3(states.encodeForFollower(states))).isTrue();
+        assertThat(isReadableBeforeVersion3(states.encodeForFollower(states))).isFalse();
     }
 
     private static boolean isReadableBeforeVersion3(byte[] snapshot) {

@@ -75,9 +75,6 @@ public final class ProducerStates {
     /// A snapshot of more producers has the packed version, which is a quarter of the size.
     private static final int MAX_UNPACKED_PRODUCERS = 2 * DEFAULT_MAX_PRODUCERS;
 
-    /// The largest size of the unpacked producers that are sent to a follower.
-    private static final int MAX_UNPACKED_FOLLOWER_BYTES = 8 << 20;
-
     private final ProducerTable states;
     private final int maxProducers;
     private long mapEndOffset;
@@ -576,8 +573,8 @@ public final class ProducerStates {
         return encodeTable(table, table.size() > MAX_UNPACKED_PRODUCERS || table.hasDropped());
     }
 
-    /// Like [#encodeSnapshot], but uses version 3 only if no other can hold the state, because a
-    /// follower that has not been upgraded cannot read it.
+    /// Like [#encodeSnapshot], but does not choose version 3 for dropped producers whose retry
+    /// window has ended.
     ///
     /// @param current the state at the log end, which knows whether any producer still counts as
     ///   dropped
@@ -585,8 +582,8 @@ public final class ProducerStates {
         var table = states.copy();
         return encodeTable(
                 table,
-                (table.hasDropped() && current.states.hasDropped())
-                        || unpackedBytes(table) > MAX_UNPACKED_FOLLOWER_BYTES);
+                table.size() > MAX_UNPACKED_PRODUCERS
+                        || (table.hasDropped() && current.states.hasDropped()));
     }
 
     private byte[] encodeTable(ProducerTable table, boolean isPacked) {
