@@ -6,16 +6,12 @@ import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.Any;
-import com.google.rpc.ErrorInfo;
-
 import dev.weir.client.FakeNode.Reaction;
 import dev.weir.client.internal.producer.DefaultProducer;
 import dev.weir.record.Compression;
 import dev.weir.record.Murmur2;
 
 import io.grpc.Status;
-import io.grpc.protobuf.StatusProto;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -112,17 +108,6 @@ class ProducerTest {
 
     @Test
     void transientInitProducerFailuresAreRetried() throws Exception {
-        var unknown =
-                ErrorInfo.newBuilder()
-                        .setDomain("weir")
-                        .setReason("CHANGE_OUTCOME_UNKNOWN")
-                        .build();
-        node.initProducerFailures.add(
-                StatusProto.toStatusRuntimeException(
-                        com.google.rpc.Status.newBuilder()
-                                .setCode(Status.Code.ABORTED.value())
-                                .addDetails(Any.pack(unknown))
-                                .build()));
         node.initProducerFailures.add(
                 Status.INTERNAL
                         .withDescription("Encountered end-of-stream mid-frame")

@@ -215,8 +215,8 @@ public final class ConsumeCommand extends ClientCommand {
         return filter.build();
     }
 
-    /// A member must not commit past records that its group expects. An older node would not refuse
-    /// it.
+    /// A member must not commit past records that its group expects. This check fails before the
+    /// member joins, and names the command that changes the group's filter.
     private static void requireStoredFilter(WeirClient client, String group, RecordFilter filter) {
         if (!filter.equals(storedFilter(client, group))) {
             var expression = filter.hasExpression() ? filter.getExpression() : "EXPRESSION";

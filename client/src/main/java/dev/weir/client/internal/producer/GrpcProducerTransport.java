@@ -16,7 +16,6 @@ import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.api.v1.TopicPartitions;
 import dev.weir.client.Acks;
 import dev.weir.client.ClientException;
-import dev.weir.client.ErrorReasons;
 import dev.weir.client.RetryPolicy;
 import dev.weir.client.SendCallback;
 import dev.weir.client.TopicPartition;
@@ -184,11 +183,7 @@ final class GrpcProducerTransport implements SenderLoop.Transport {
 
                     @Override
                     void onFailure(ClientException failure) {
-                        // Older nodes report a lost controller response as a non-retriable error.
-                        var rejection =
-                                failure.reason().equals(ErrorReasons.CHANGE_OUTCOME_UNKNOWN)
-                                        ? null
-                                        : fatalError(address, failure);
+                        var rejection = fatalError(address, failure);
                         loop.post((core, nowNs) -> core.onIdentityFailed(rejection, nowNs));
                     }
                 });
