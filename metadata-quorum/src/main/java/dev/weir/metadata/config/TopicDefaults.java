@@ -81,8 +81,8 @@ public final class TopicDefaults {
                                         : Stream.of(ids.split(",")).map(Integer::valueOf).toList());
     }
 
-    /// Returns the registered brokers whose files are still unknown. It is not empty during a
-    /// rolling upgrade from a version in which each node used its own file.
+    /// Returns the registered brokers whose files are still unknown. It is not empty until every
+    /// registered founding node has reported, in a new cluster or after a migration.
     public static List<Integer> unreportedBrokers(ClusterImage image) {
         return awaitedNodes(image)
                 .map(

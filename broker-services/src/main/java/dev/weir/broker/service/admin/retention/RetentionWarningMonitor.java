@@ -90,10 +90,9 @@ public final class RetentionWarningMonitor {
                 HealthCode.TOPIC_DEFAULTS_PENDING,
                 "default retention is suspended until node(s) %s have reported the topic defaults from their configuration files"
                         .formatted(unreported),
-                "Start these nodes with this version. If one will not return, remove it with 'weir"
-                        + " cluster remove-broker ID', which requires that it holds no replicas."
-                        + " Retention that is set for a topic or with 'weir cluster config' still"
-                        + " applies.");
+                "Start these nodes. If one will not return, remove it with 'weir cluster"
+                        + " remove-broker ID', which requires that it holds no replicas. Retention"
+                        + " that is set for a topic or with 'weir cluster config' still applies.");
     }
 
     private Optional<NodeProblem> differences(ClusterImage image) {
