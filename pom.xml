@@ -45,32 +45,29 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>25</maven.compiler.release>
 
-    <!-- Versions after 1.83.1 have no protoc-gen-grpc-java binary in Maven Central. Earlier ones lack a stream-limit
-         fix. -->
-    <grpc.version>1.83.1</grpc.version>
-    <protobuf.version>4.36.2</protobuf.version>
+    <grpc.version>1.86.0</grpc.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <!-- Generated code rejects a protobuf-java that is older than its protoc, and an application's BOM often sets one:
          Spring Boot 4.1.0 sets 4.34.2. Keep this as low as the generated code in gRPC's own dependencies. -->
     <protoc.version>4.33.2</protoc.version>
-    <!-- 4.2.19 and later have no epoll binary for linux-x86_64 in Maven Central. -->
-    <netty.version>4.2.18.Final</netty.version>
-    <!-- 3.2.2 has log appenders that never restart; gRPC transport only (see docs/adr/0005). -->
+    <netty.version>4.2.22.Final</netty.version>
+    <!-- 3.3.1 stops a new voter when two of its own threads write raft-meta.conf at once, which 3.3.0 only logs.
+         gRPC transport only (see docs/adr/0005). -->
     <ratis.version>3.3.0</ratis.version>
-    <micrometer.version>1.17.2</micrometer.version>
+    <micrometer.version>1.18.1</micrometer.version>
     <!-- The version that Micrometer uses. -->
-    <prometheus.version>1.7.0</prometheus.version>
+    <prometheus.version>1.10.0</prometheus.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <junit.version>5.14.4</junit.version>
-    <!-- 2.51 and later need an artifact that Maven Central does not have. -->
-    <errorprone.version>2.50.0</errorprone.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <junit.version>6.1.3</junit.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <!-- 1.28 cuts long /// comments; 1.37 wraps them. -->
     <google-java-format.version>1.37.0</google-java-format.version>
     <!-- The library of the Kafka adapter and weir migrate, and a test oracle; the newest version whose server parts are in Maven Central. -->
     <kafka.version>4.4.0</kafka.version>
     <!-- Its generated code needs protobuf-java 4.36.2 or newer. -->
     <cel.version>0.15.0</cel.version>
-    <aws-sdk.version>2.59.7</aws-sdk.version>
+    <aws-sdk.version>2.61.10</aws-sdk.version>
     <jmh.version>1.37</jmh.version>
 
     <weir.lint>-Xlint:all,-processing,-serial,-classfile,-requires-automatic</weir.lint>
@@ -140,7 +137,7 @@
       <dependency>
         <groupId>com.fasterxml.jackson</groupId>
         <artifactId>jackson-bom</artifactId>
-        <version>2.22.3</version>
+        <version>2.23.1</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -294,18 +291,18 @@
         <!-- The version that gRPC uses; protobuf-java-util requests an older one. -->
         <groupId>com.google.code.gson</groupId>
         <artifactId>gson</artifactId>
-        <version>2.14.0</version>
+        <version>2.15.0</version>
       </dependency>
       <dependency>
         <groupId>com.google.guava</groupId>
         <artifactId>guava</artifactId>
-        <version>33.6.0-jre</version>
+        <version>33.8.0-jre</version>
       </dependency>
       <dependency>
         <!-- Matches the subscription patterns of group members in linear time, for any pattern. -->
         <groupId>com.google.re2j</groupId>
         <artifactId>re2j</artifactId>
-        <version>1.8</version>
+        <version>1.9</version>
       </dependency>
       <dependency>
         <!-- The Common Expression Language, for record filters (see docs/adr/0059). -->
@@ -345,7 +342,7 @@
       <dependency>
         <groupId>org.awaitility</groupId>
         <artifactId>awaitility</artifactId>
-        <version>4.3.0</version>
+        <version>4.4.1</version>
       </dependency>
       <dependency>
         <groupId>org.jspecify</groupId>
@@ -365,7 +362,7 @@
       <dependency>
         <groupId>ch.qos.logback</groupId>
         <artifactId>logback-classic</artifactId>
-        <version>1.6.6</version>
+        <version>1.6.10</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>
@@ -375,7 +372,7 @@
       <dependency>
         <groupId>com.tngtech.archunit</groupId>
         <artifactId>archunit</artifactId>
-        <version>1.5.0</version>
+        <version>1.5.1</version>
       </dependency>
       <dependency>
         <groupId>com.google.jimfs</groupId>
@@ -400,22 +397,22 @@
       <dependency>
         <groupId>org.xerial.snappy</groupId>
         <artifactId>snappy-java</artifactId>
-        <version>1.1.10.8</version>
+        <version>1.1.10.13</version>
       </dependency>
       <dependency>
         <groupId>at.yawk.lz4</groupId>
         <artifactId>lz4-java</artifactId>
-        <version>1.12.1</version>
+        <version>1.17.1</version>
       </dependency>
       <dependency>
         <groupId>com.github.luben</groupId>
         <artifactId>zstd-jni</artifactId>
-        <version>1.5.7-28</version>
+        <version>1.6.0-3</version>
       </dependency>
       <dependency>
         <groupId>com.nimbusds</groupId>
         <artifactId>nimbus-jose-jwt</artifactId>
-        <version>10.10</version>
+        <version>10.11.2</version>
       </dependency>
       <dependency>
         <groupId>org.apache.kafka</groupId>
@@ -477,12 +474,13 @@
         </exclusions>
       </dependency>
       <dependency>
-        <!-- The version that Lincheck needs; Okio and Wire request older ones. -->
+        <!-- Lincheck, Okio and Wire request different versions. -->
         <groupId>org.jetbrains.kotlin</groupId>
         <artifactId>kotlin-stdlib</artifactId>
-        <version>2.2.0</version>
+        <version>2.5.0</version>
       </dependency>
       <dependency>
+        <!-- 3.x needs Jackson 3, but shares its JSON trees with code that Avro ties to Jackson 2. -->
         <groupId>com.networknt</groupId>
         <artifactId>json-schema-validator</artifactId>
         <version>2.0.8</version>
@@ -652,10 +650,9 @@
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <!-- The newest release line that runs on Maven 3.8. Later ones require 3.9. -->
-          <version>3.10.3</version>
+          <version>5.1.14</version>
           <configuration>
-            <protocVersion>${protoc.version}</protocVersion>
+            <protoc>${protoc.version}</protoc>
             <sourceDirectories>
               <sourceDirectory>src/main/proto</sourceDirectory>
             </sourceDirectories>
@@ -685,7 +682,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <!-- The default patterns include Test*, which also matches integration tests such as TestServerExamplesIT. -->
             <includes>
@@ -703,7 +700,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <argLine>@{argLine} ${weir.jvm} ${weir.it.jvm}</argLine>
             <environmentVariables>
@@ -770,7 +767,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-source-plugin</artifactId>
-          <version>3.4.0</version>
+          <version>3.5.0</version>
           <executions>
             <execution>
               <id>sources</id>
@@ -823,7 +820,7 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.6.4</version>
+          <version>3.8.1</version>
         </plugin>
         <plugin>
           <groupId>org.cyclonedx</groupId>
@@ -833,7 +830,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-enforcer-plugin</artifactId>
-          <version>3.7.0</version>
+          <version>3.8.0</version>
         </plugin>
       </plugins>
     </pluginManagement>
@@ -845,7 +842,7 @@
           <dependency>
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>extra-enforcer-rules</artifactId>
-            <version>1.12.1</version>
+            <version>1.14.0</version>
           </dependency>
         </dependencies>
         <executions>
@@ -861,8 +858,8 @@
                   <message>Weir builds with JDK 25. Run ./mvnw instead of mvn: it finds an installed JDK 25, or set JDK25_HOME.</message>
                 </requireJavaVersion>
                 <requireMavenVersion>
-                  <version>[3.8.7,)</version>
-                  <message>Weir builds with Maven 3.8.7 or newer.</message>
+                  <version>[3.10,)</version>
+                  <message>Weir builds with Maven 3.10 or newer.</message>
                 </requireMavenVersion>
               </rules>
             </configuration>
@@ -1071,7 +1068,7 @@
           <plugin>
             <groupId>org.jacoco</groupId>
             <artifactId>jacoco-maven-plugin</artifactId>
-            <version>0.8.14</version>
+            <version>0.8.16</version>
             <configuration>
               <includes>
                 <include>dev/weir/**</include>

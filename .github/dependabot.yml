@@ -12,16 +12,10 @@ updates:
         update-types: [minor, patch]
     # A comment in a pom.xml gives the reason for each of these. Remove the entry together with that comment.
     ignore:
-      - dependency-name: "io.grpc:*"
-        versions: ["(1.83.1,)"]
-      - dependency-name: "io.netty:*"
-        versions: ["(4.2.18.Final,)"]
-      - dependency-name: "com.google.errorprone:*"
-        versions: ["[2.51,)"]
-      - dependency-name: "io.github.ascopes:protobuf-maven-plugin"
-        versions: ["[4,)"]
-      - dependency-name: "org.codehaus.mojo:build-helper-maven-plugin"
-        versions: ["[3.7,)"]
+      - dependency-name: "org.apache.ratis:*"
+        versions: ["3.3.1"]
+      - dependency-name: "com.networknt:json-schema-validator"
+        versions: ["[3,)"]
       # Update Kafka by hand, because the tests also name old clients that must keep their versions.
       - dependency-name: "org.apache.kafka:*"
       # These follow the versions that gRPC and Micrometer use.

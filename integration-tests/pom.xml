@@ -85,7 +85,7 @@
       <!-- Checks the console's accessibility, such as contrast, labels and order. Only the script in this jar is used. -->
       <groupId>com.deque.html.axe-core</groupId>
       <artifactId>selenium</artifactId>
-      <version>4.11.0</version>
+      <version>4.14.1</version>
       <scope>test</scope>
       <exclusions>
         <exclusion>

@@ -88,6 +88,7 @@
                 <artifactItem>
                   <groupId>org.gaul</groupId>
                   <artifactId>s3proxy</artifactId>
+                  <!-- The newest version whose jar with dependencies is in Maven Central. -->
                   <version>4.1.0</version>
                   <classifier>jar-with-dependencies</classifier>
                   <destFileName>s3proxy.jar</destFileName>

@@ -10,7 +10,7 @@
   <description>Downloads Flink SQL, its Kafka connector, and its formats for JSON and Avro.</description>
 
   <properties>
-    <flink.version>2.2.0</flink.version>
+    <flink.version>2.3.0</flink.version>
   </properties>
 
   <dependencies>
@@ -57,12 +57,12 @@
     <dependency>
       <groupId>org.apache.flink</groupId>
       <artifactId>flink-sql-connector-kafka</artifactId>
-      <version>5.0.0-2.2</version>
+      <version>5.1.0-2.3</version>
     </dependency>
     <dependency>
       <groupId>org.apache.logging.log4j</groupId>
       <artifactId>log4j-slf4j-impl</artifactId>
-      <version>2.25.4</version>
+      <version>2.26.1</version>
     </dependency>
   </dependencies>
 
@@ -70,7 +70,7 @@
     <plugins>
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.8.1</version>
+        <version>3.11.0</version>
         <executions>
           <execution>
             <id>libraries</id>
