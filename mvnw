@@ -5,7 +5,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/.mvn/find-jdk.sh"
 if ! command -v mvn >/dev/null 2>&1; then
     echo "error: Maven is not installed" >&2
-    echo "hint:  apt install maven (3.8.7 or newer)" >&2
+    echo "hint:  install Maven 3.10 or newer from https://maven.apache.org/download.cgi" >&2
     exit 1
 fi
 # These options silence JDK 25's warnings about Maven's libraries, disable the optimizing JIT, which does not pay off in

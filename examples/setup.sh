@@ -61,7 +61,7 @@ else
 fi
 
 if ! command -v npm >/dev/null; then
-    echo "The Python examples are ready. The Node.js examples need Node.js 20 or newer: install it and run this again." >&2
+    echo "The Python examples are ready. The Node.js examples need Node.js 26 or newer: install it and run this again." >&2
     exit 0
 fi
 cd node

@@ -67,9 +67,10 @@ jobs:
           distribution: temurin
           java-version: "25"
           cache: maven
+      - uses: ./.github/actions/setup-maven
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: "24"
+          node-version: "26"
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
           go-version: "1.25"
@@ -121,6 +122,7 @@ jobs:
         with:
           distribution: temurin
           java-version: "25"
+      - uses: ./.github/actions/setup-maven
       - name: Fuzz for ten minutes
         run: .ci/fuzz ${{ matrix.target }}
       - name: Upload the input of the finding
@@ -146,6 +148,7 @@ jobs:
         with:
           distribution: temurin
           java-version: "25"
+      - uses: ./.github/actions/setup-maven
       - name: Run the default tests with JaCoCo
         run: ./mvnw -B -ntp verify -Pcoverage
       - name: Upload the coverage report
@@ -169,6 +172,7 @@ jobs:
         with:
           distribution: temurin
           java-version: "25"
+      - uses: ./.github/actions/setup-maven
       - name: Build the SBOM
         run: ./mvnw -B -ntp -Dmaven.test.skip -pl broker-node -am package
       - name: Scan the SBOM with Grype

@@ -53,7 +53,7 @@ final class MatrixDriver implements AutoCloseable {
     /// Returns the command line of each client's driver, by the client's name.
     static Map<String, List<String>> commands() {
         var python = TestTools.find("python-matrix");
-        var node = TestTools.find("node-matrix");
+        var node = TestTools.find("node");
         var commands = new LinkedHashMap<String, List<String>>();
         commands.put(
                 "java-3", java(Path.of("target/kafka-clients/kafka-clients-3.9.1.jar"), "classic"));
