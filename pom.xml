@@ -61,7 +61,7 @@
     <junit.version>6.1.3</junit.version>
     <errorprone.version>2.54.0</errorprone.version>
     <nullaway.version>0.14.4</nullaway.version>
-    <!-- 1.28 cuts long /// comments; 1.37 wraps them. -->
+    <!-- 2.0 has another style, which would reformat about one file in seven. -->
     <google-java-format.version>1.37.0</google-java-format.version>
     <!-- The library of the Kafka adapter and weir migrate, and a test oracle; the newest version whose server parts are in Maven Central. -->
     <kafka.version>4.4.0</kafka.version>

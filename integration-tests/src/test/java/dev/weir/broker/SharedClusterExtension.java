@@ -50,8 +50,7 @@ final class SharedClusterExtension implements BeforeAllCallback {
         for (var field : AnnotationSupport.findAnnotatedFields(testClass, SharedCluster.class)) {
             boolean isSingleNode = field.getType() == TestNode.class;
             var cluster =
-                    store.computeIfAbsent(
-                                    isSingleNode ? 1 : 3, Instance::start, Instance.class)
+                    store.computeIfAbsent(isSingleNode ? 1 : 3, Instance::start, Instance.class)
                             .cluster();
             field.setAccessible(true);
             field.set(null, isSingleNode ? cluster.member(1) : cluster);
