@@ -71,7 +71,8 @@
     <jmh.version>1.37</jmh.version>
 
     <weir.lint>-Xlint:all,-processing,-serial,-classfile,-requires-automatic</weir.lint>
-    <weir.errorprone>-XepDisableWarningsInGeneratedCode -XepOpt:NullAway:OnlyNullMarked=true -Xep:NullAway:ERROR -Xep:DoNotCallSuggester:OFF -Xep:MissingSummary:OFF</weir.errorprone>
+    <!-- MixedMutabilityReturnType would demand a copy wherever a method returns List.of() early. -->
+    <weir.errorprone>-XepDisableWarningsInGeneratedCode -XepOpt:NullAway:OnlyNullMarked=true -Xep:NullAway:ERROR -Xep:DoNotCallSuggester:OFF -Xep:MissingSummary:OFF -Xep:MixedMutabilityReturnType:OFF</weir.errorprone>
     <!-- -Dweir.werror=-XDnone lists every warning instead of stopping at the first. -->
     <weir.werror>-Werror</weir.werror>
     <!-- JVM options for tests. Tests are too short for the optimizing JIT to pay off; without it, they use a third of

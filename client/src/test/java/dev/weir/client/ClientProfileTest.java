@@ -56,6 +56,7 @@ class ClientProfileTest {
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
+            quoteCharacter = '"',
             textBlock =
                     """
                     password=hunter2 | unknown key

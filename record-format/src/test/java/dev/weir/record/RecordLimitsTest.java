@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.xerial.snappy.SnappyIOException;
 
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
@@ -131,7 +132,9 @@ class RecordLimitsTest {
 
         for (var block : List.of(ByteBuffer.wrap(claim), framed)) {
             assertThatThrownBy(() -> Codecs.decompressing(Compression.SNAPPY, block).readAllBytes())
-                    .isInstanceOf(CorruptBatchException.class);
+                    // Recent versions of snappy-java check the length before Weir does.
+                    .isInstanceOfAny(CorruptBatchException.class, SnappyIOException.class)
+                    .hasMessageContaining("uncompressed");
         }
     }
 

@@ -135,6 +135,7 @@ final class RealDiskFile implements DiskFile {
     }
 
     @Override
+    @SuppressWarnings("MustBeClosedChecker") // The mapping closes its arena.
     public MappedBytes map(long bytes) {
         FileBoundsChecks.checkMap(path, bytes, sizeBytes());
         var arena = Arena.ofShared();

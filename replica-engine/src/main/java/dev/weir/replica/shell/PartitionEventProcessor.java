@@ -724,10 +724,9 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                         new ReplicaEvent.FlushDone(durableEndOffset);
                 // A superseded flush does not advance the durable end offset.
                 case FlushResult.Superseded _ -> new ReplicaEvent.FlushDone(log.durableEndOffset());
-                case FlushResult.Rejected(var cause) -> {
-                    yield new ReplicaEvent.FlushRejected(
-                            appendRejections.onRejected(cause, context.clocks().monotonicMs()));
-                }
+                case FlushResult.Rejected(var cause) ->
+                        new ReplicaEvent.FlushRejected(
+                                appendRejections.onRejected(cause, context.clocks().monotonicMs()));
                 case FlushResult.Failed(var cause) -> toFailedEvent(cause);
             };
         } catch (LogException e) {

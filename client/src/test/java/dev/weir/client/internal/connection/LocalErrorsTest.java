@@ -59,6 +59,7 @@ class LocalErrorsTest {
                 runApplication(
                         System.getProperty("java.class.path"),
                         "-Dcodec=SNAPPY",
+                        "-Dorg.xerial.snappy.purejava=false",
                         "-Dorg.xerial.snappy.lib.name=missing.so");
 
         assertThat(output).contains("the class path is incompatible", "no native library is found");

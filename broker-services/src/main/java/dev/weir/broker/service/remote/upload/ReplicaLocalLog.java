@@ -139,6 +139,7 @@ final class ReplicaLocalLog implements LocalLog, AutoCloseable {
     }
 
     @Override
+    @SuppressWarnings("MustBeClosedChecker") // The arena is closed when the job ends.
     public ByteBuffer allocate(int bytes) {
         usedBytes += bytes;
         if (usedBytes > chargedBytes) {
