@@ -180,8 +180,7 @@ public final class Http2RequestRouter extends Http2FrameListenerDecorator {
         if (headers.size() > HttpLimits.MAX_HEADERS) {
             throw malformed(streamId);
         }
-        long textBytes = (long) headers.method().length() + headers.path().length();
-        textBytes += headers.authority() == null ? 0 : headers.authority().length();
+        long textBytes = 0;
         for (var header : headers) {
             textBytes += header.getKey().length() + header.getValue().length();
         }
@@ -191,14 +190,15 @@ public final class Http2RequestRouter extends Http2FrameListenerDecorator {
         return textBytes + (long) HttpLimits.HEADER_OVERHEAD_BYTES * headers.size();
     }
 
-    /// Netty's conversion would lose the host, because gRPC's iterator omits pseudo-headers.
     private static HttpRequest toRequest(int streamId, Http2Headers headers) throws Http2Exception {
         try {
             var method = HttpMethod.valueOf(headers.method().toString());
             var request =
                     new DefaultHttpRequest(HttpVersion.HTTP_1_1, method, headers.path().toString());
             for (var header : headers) {
-                request.headers().add(header.getKey(), header.getValue().toString());
+                if (!Http2Headers.PseudoHeaderName.hasPseudoHeaderFormat(header.getKey())) {
+                    request.headers().add(header.getKey(), header.getValue().toString());
+                }
             }
             if (headers.authority() != null) {
                 request.headers().set(HttpHeaderNames.HOST, headers.authority().toString());
