@@ -22,7 +22,7 @@ public final class PartitionLossFinding {
     /// What waits after a quorum recovery.
     public static final String RECOVERY_HOLD =
             "until the recovery is acknowledged, Kafka share consumers get no records from the"
-                    + " partitions that existed at the recovery, reads below a partition's local"
+                    + " topics that existed at the recovery, reads below a partition's local"
                     + " log start get a retriable error, and tiered storage deletes no objects";
 
     /// The steps that end the wait after a quorum recovery.

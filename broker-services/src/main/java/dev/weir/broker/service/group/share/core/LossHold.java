@@ -2,9 +2,9 @@
 package dev.weir.broker.service.group.share.core;
 
 import dev.weir.common.RecoveredLeaderEpochs;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.RecoveryAcknowledgement;
-import dev.weir.metadata.record.PartitionState;
 
 /// Decides in which partitions Kafka's share consumers wait for an operator (ADR 0069).
 ///
@@ -17,11 +17,20 @@ public final class LossHold {
 
     private LossHold() {}
 
-    /// Returns whether a partition has an unacknowledged loss of its own, or existed at a quorum
-    /// recovery that is unacknowledged.
-    public static boolean appliesTo(PartitionState partition, ClusterImage image) {
-        return partition.hasUnacknowledgedLoss()
-                || (RecoveredLeaderEpochs.mayFollowRecovery(partition.leaderEpoch())
-                        && RecoveryAcknowledgement.pendingEpoch(image).isPresent());
+    /// Returns whether a partition has an unacknowledged loss of its own, or its topic existed at a
+    /// quorum recovery that is unacknowledged.
+    public static boolean appliesTo(TopicIdPartition id, ClusterImage image) {
+        return image.topics()
+                .partition(id)
+                .filter(partition -> partition.hasUnacknowledgedLoss() || isRecovered(id, image))
+                .isPresent();
+    }
+
+    /// The topic's first partition decides for all. A recovery can lose added partitions, and one
+    /// that is added again has the same id and offsets, but starts at leader epoch 0.
+    private static boolean isRecovered(TopicIdPartition id, ClusterImage image) {
+        var first = image.topics().topic(id.topicId()).orElseThrow().partitions().getFirst();
+        return RecoveredLeaderEpochs.mayFollowRecovery(first.leaderEpoch())
+                && RecoveryAcknowledgement.pendingEpoch(image).isPresent();
     }
 }

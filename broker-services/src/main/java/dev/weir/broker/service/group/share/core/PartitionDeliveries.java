@@ -135,12 +135,7 @@ final class PartitionDeliveries {
     /// Returns whether the session must wait for an operator; see [LossHold]. A gRPC session never
     /// does, because its acknowledgements name their delivery.
     boolean isOnHoldFor(LockHolder holder) {
-        var image = context.host.image();
-        return holder.id.isKafka()
-                && image.topics()
-                        .partition(id)
-                        .filter(state -> LossHold.appliesTo(state, image))
-                        .isPresent();
+        return holder.id.isKafka() && LossHold.appliesTo(id, context.host.image());
     }
 
     /// Returns whether the session's next record would be one that is delivered alone.
