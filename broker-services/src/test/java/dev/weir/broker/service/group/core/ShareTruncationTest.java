@@ -181,7 +181,8 @@ class ShareTruncationTest {
 
         assertThat(kafka.acquire(10)).isEmpty();
         assertThat(group.lossReports).isEmpty();
-        assertThat(group.state().scanFailure()).contains("weir cluster elect-leaders --unclean");
+        assertThat(group.state().scanFailure())
+                .contains("'weir cluster elect-leaders --topic t --partition 0 --unclean'");
     }
 
     @Test

@@ -309,9 +309,8 @@ final class SharePartition {
         // The loss is not final while another replica may have the records.
         if (state.isr().size() < state.replicas().size()) {
             scans.fail(
-                    "the leader lacks records that the group has read, and a replica that may have"
-                        + " them is out of sync; start it, or accept the loss with 'weir cluster"
-                        + " elect-leaders --unclean'");
+                    "the leader lacks records that the group has read, and a replica that may have them is out of sync; start it, or accept the loss with 'weir cluster elect-leaders --topic %s --partition %d --unclean'"
+                            .formatted(topic.get().name(), id.partition()));
         } else {
             context.host.run(new ShareTask.ReportLoss(context.group, id));
             scans.fail(
