@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
 /// Tests that [OwnerTaskLimiter] keeps the backlog of one owner from the others.
@@ -82,6 +83,31 @@ class OwnerTaskLimiterTest {
         first.complete("");
 
         assertThat(started.get()).isEqualTo("last");
+    }
+
+    @Test
+    void taskThatTimesOutPassesItsPlaceOnExactlyOnce() throws Exception {
+        var limiter = new OwnerTaskLimiter(1);
+        var started = new CompletableFuture<String>();
+        var second = new CompletableFuture<String>();
+        CompletableFuture<String> timedOut = limiter.submit(BULK, () -> first);
+        var _ =
+                limiter.submit(
+                        BULK,
+                        () -> {
+                            started.complete("second");
+                            return second;
+                        });
+
+        // The caller gives up first, and then the task fails.
+        timedOut.completeExceptionally(new TimeoutException());
+        first.completeExceptionally(new TimeoutException());
+
+        assertThat(started.get()).isEqualTo("second");
+        CompletableFuture<String> third = limiter.submit(BULK, () -> completedFuture("done"));
+        assertThat(third).isNotDone();
+        second.complete("");
+        assertThat(third.get()).isEqualTo("done");
     }
 
     @Test
