@@ -4,10 +4,14 @@ package dev.weir.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.api.v1.AcknowledgeLossRequest;
+import dev.weir.api.v1.SkippedRecordsRef;
+import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.BrokerNode;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.node.BrokerStartException;
+import dev.weir.client.ClientException;
 import dev.weir.client.WeirClient;
 import dev.weir.common.Endpoint;
 import dev.weir.common.feature.FeatureLevels;
@@ -110,6 +114,21 @@ class UpgradeCommandTest {
                 .contains(parts);
     }
 
+    private static void assertAcknowledgementOfSkippedRecordsIsRefused(TestNode node) {
+        var skipped =
+                SkippedRecordsRef.newBuilder()
+                        .setGroup("billing")
+                        .setTopic(TopicRef.newBuilder().setName("orders"))
+                        .setEndOffset(1);
+        var request = AcknowledgeLossRequest.newBuilder().addSkipped(skipped).build();
+        try (var client = WeirClient.connect("127.0.0.1:" + node.node().port())) {
+            assertThatThrownBy(() -> client.admin().acknowledgeLoss(request))
+                    .isInstanceOfSatisfying(
+                            ClientException.class,
+                            e -> assertThat(e.reason()).isEqualTo("FEATURE_LEVEL_TOO_LOW"));
+        }
+    }
+
     /// A coordinator of release 0.1.0 finds a schema only by its stored text.
     @Test
     void draftOfAJsonSchemaIsInferredOnlyAfterTheUpgrade(@TempDir Path files) throws IOException {
@@ -158,7 +177,8 @@ class UpgradeCommandTest {
 
             run(node, "cluster remove-broker 2").succeeded();
             var encrypt = "cluster config --config remote.storage.sse=AES256";
-            assertRefused(run(node, encrypt), "FEATURE_LEVEL_TOO_LOW", "needs feature level 14");
+            assertRefused(run(node, encrypt), "INVALID_CONFIG", "needs feature level 14");
+            assertAcknowledgementOfSkippedRecordsIsRefused(node);
             assertRefused(
                     run(node, "cluster upgrade --finalize"),
                     "older versions would no longer start",
