@@ -13,11 +13,14 @@ import software.amazon.awssdk.auth.credentials.ProfileCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.SystemPropertyCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.WebIdentityTokenFileCredentialsProvider;
 import software.amazon.awssdk.core.SdkSystemSetting;
+import software.amazon.awssdk.identity.spi.AwsCredentialsIdentity;
 import software.amazon.awssdk.profiles.ProfileFileSystemSetting;
 import software.amazon.awssdk.utils.SdkAutoCloseable;
 import software.amazon.awssdk.utils.SystemSetting;
 
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -42,7 +45,7 @@ final class S3Credentials implements AwsCredentialsProvider, AutoCloseable {
         }
     }
 
-    private final List<Source> sources = defaultSources();
+    private final AtomicReference<List<Source>> sources = new AtomicReference<>(defaultSources());
     private volatile @Nullable AwsCredentials latest;
 
     /// No provider has credentials. The message is safe to show.
@@ -98,7 +101,7 @@ final class S3Credentials implements AwsCredentialsProvider, AutoCloseable {
     @Override
     public AwsCredentials resolveCredentials() {
         MissingCredentialsException first = null;
-        for (var source : sources) {
+        for (var source : sources.get()) {
             try {
                 var credentials = source.provider().resolveCredentials();
                 latest = credentials;
@@ -115,6 +118,16 @@ final class S3Credentials implements AwsCredentialsProvider, AutoCloseable {
                         "no AWS credentials were found. Set AWS_ACCESS_KEY_ID and"
                                 + " AWS_SECRET_ACCESS_KEY, or provide a profile or an IAM role",
                         null);
+    }
+
+    /// Called by the SDK when the store has rejected credentials. After a failed renewal, its
+    /// providers would keep returning them for one to ten minutes, so they are replaced.
+    @Override
+    public CompletableFuture<Void> invalidate(AwsCredentialsIdentity rejected) {
+        if (rejected instanceof AwsSessionCredentials && rejected.equals(latest)) {
+            close(sources.getAndSet(defaultSources()));
+        }
+        return CompletableFuture.completedFuture(null);
     }
 
     /// Replaces the credentials in a text from a server or from the SDK.
@@ -135,6 +148,10 @@ final class S3Credentials implements AwsCredentialsProvider, AutoCloseable {
 
     @Override
     public void close() {
+        close(sources.get());
+    }
+
+    private static void close(List<Source> sources) {
         for (var source : sources) {
             if (source.provider() instanceof SdkAutoCloseable closeable) {
                 closeable.close();
