@@ -56,6 +56,9 @@ public final class Logging {
                     // Warns about the contents of clients' schemas.
                     "org.apache.avro",
                     Level.OFF,
+                    // Logs failed renewals of credentials with STS's text, which quotes the token.
+                    "software.amazon.awssdk.utils.cache",
+                    Level.OFF,
                     "io.netty",
                     Level.WARN,
                     "io.grpc",
