@@ -38,8 +38,8 @@ import java.util.Set;
                 + " had committed them. Health reports those until they are acknowledged, or the"
                 + " group is reset or deleted.",
             "After an election or a recovery, first restart the Kafka share consumers that ran"
-                + " before the loss. Until it is acknowledged, share groups repeat records so that"
-                + " these consumers cannot accept a new record in place of a lost one.",
+                + " before the loss. Until it is acknowledged, such consumers wait, so that they"
+                + " cannot accept a new record in place of a lost one.",
             "The command changes no records, and acknowledges only the losses that it lists. A"
                     + " later loss is reported again."
         },

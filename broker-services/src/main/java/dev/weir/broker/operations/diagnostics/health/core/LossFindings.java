@@ -39,6 +39,7 @@ final class LossFindings {
     private static ClusterFinding partitions(UnacknowledgedLosses losses) {
         var count = DisplayText.partitions(losses.totalPartitions());
         var problem = " may have lost acknowledged records";
+        var hold = "; Kafka share consumers wait there for 'weir cluster acknowledge-loss'";
         var example = losses.partitions().stream().findFirst();
         var name = example.map(loss -> loss.topic() + "-" + loss.id().partition()).orElse("");
         var finding =
@@ -46,8 +47,8 @@ final class LossFindings {
                         HealthCode.POSSIBLE_DATA_LOSS,
                         example.map(loss -> Subject.topic(loss.topic())).orElse(Subject.cluster()),
                         losses.totalPartitions() == 1
-                                ? "Partition " + name + problem
-                                : count + problem + ", " + name + " among them",
+                                ? "Partition " + name + problem + hold
+                                : count + problem + ", " + name + " among them" + hold,
                         "A leader was elected although no replica was known to have all committed"
                                 + " records, or a share group found that records are missing. "
                                 + PartitionLossFinding.PARTITION_HOLD
@@ -58,14 +59,16 @@ final class LossFindings {
                                 + DisplayText.sentence(PartitionLossFinding.acknowledgeAdvice("")));
         return example.isPresent()
                 ? finding.withCommand(PREVIEW_COMMAND)
-                : finding.withheld(count + problem);
+                : finding.withheld(count + problem + hold);
     }
 
     private static ClusterFinding quorumRecovered() {
         return ClusterFinding.of(
                         HealthCode.QUORUM_RECOVERED,
                         Subject.cluster(),
-                        "Records and metadata changes may have been lost in a quorum recovery",
+                        "Records and metadata changes may have been lost in a quorum recovery;"
+                            + " Kafka share consumers and reads below a local log start wait for"
+                            + " 'weir cluster acknowledge-loss'",
                         "The cluster continues with the metadata of one voter, which may have been"
                                 + " out of date. "
                                 + DisplayText.sentence(PartitionLossFinding.RECOVERY_HOLD)

@@ -52,7 +52,8 @@ class LossHealthTest {
         var finding = health.findings().getFirst();
         assertThat(finding.actionRequired()).isTrue();
         assertThat(finding.title())
-                .isEqualTo("2 partitions may have lost acknowledged records, secret-0 among them");
+                .startsWith(
+                        "2 partitions may have lost acknowledged records, secret-0 among them;");
     }
 
     @Test
@@ -72,6 +73,17 @@ class LossHealthTest {
                         "deletes no objects",
                         "restore remote.storage.url",
                         "'weir cluster acknowledge-loss --quorum-recovery'");
+        // 'weir cluster health' prints only the titles.
+        assertThat(health().findings())
+                .extracting(ClusterFinding::title)
+                .hasSize(2)
+                .allSatisfy(
+                        title ->
+                                assertThat(title)
+                                        .containsSubsequence(
+                                                "Kafka share consumers",
+                                                "wait",
+                                                "acknowledge-loss"));
         assertThat(health().isReady()).isTrue();
     }
 
