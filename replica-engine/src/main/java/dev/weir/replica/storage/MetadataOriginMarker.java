@@ -16,8 +16,8 @@ import java.util.UUID;
 /// its metadata was rolled back (ADR 0045). Each data directory has one. The layout is in
 /// `docs/internals/formats.md`.
 ///
-/// @param position a position at or after the last change of the directory's partitions; empty in
-///   a file of version 1
+/// @param position a position at or after the last change of the directory's partitions; empty in a
+///   file of version 1
 /// @param orphans partitions that were created under other metadata
 record MetadataOriginMarker(Optional<TimelinePosition> position, Set<TopicIdPartition> orphans) {
 
