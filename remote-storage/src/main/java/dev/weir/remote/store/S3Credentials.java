@@ -20,7 +20,6 @@ import software.amazon.awssdk.utils.SystemSetting;
 
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -45,7 +44,7 @@ final class S3Credentials implements AwsCredentialsProvider, AutoCloseable {
         }
     }
 
-    private final AtomicReference<List<Source>> sources = new AtomicReference<>(defaultSources());
+    private volatile List<Source> sources = defaultSources();
     private volatile @Nullable AwsCredentials latest;
 
     /// No provider has credentials. The message is safe to show.
@@ -101,7 +100,7 @@ final class S3Credentials implements AwsCredentialsProvider, AutoCloseable {
     @Override
     public AwsCredentials resolveCredentials() {
         MissingCredentialsException first = null;
-        for (var source : sources.get()) {
+        for (var source : sources) {
             try {
                 var credentials = source.provider().resolveCredentials();
                 latest = credentials;
@@ -123,9 +122,11 @@ final class S3Credentials implements AwsCredentialsProvider, AutoCloseable {
     /// Called by the SDK when the store has rejected credentials. After a failed renewal, its
     /// providers would keep returning them for one to ten minutes, so they are replaced.
     @Override
-    public CompletableFuture<Void> invalidate(AwsCredentialsIdentity rejected) {
+    public synchronized CompletableFuture<Void> invalidate(AwsCredentialsIdentity rejected) {
         if (rejected instanceof AwsSessionCredentials && rejected.equals(latest)) {
-            close(sources.getAndSet(defaultSources()));
+            var replaced = sources;
+            sources = defaultSources();
+            close(replaced);
         }
         return CompletableFuture.completedFuture(null);
     }
@@ -148,7 +149,7 @@ final class S3Credentials implements AwsCredentialsProvider, AutoCloseable {
 
     @Override
     public void close() {
-        close(sources.get());
+        close(sources);
     }
 
     private static void close(List<Source> sources) {
