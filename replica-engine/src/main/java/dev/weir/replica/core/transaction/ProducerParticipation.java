@@ -102,7 +102,7 @@ final class ProducerParticipation<W> {
     /// @throws IllegalStateException if the open transaction and the grant have different epochs
     void checkInvariant() {
         if (isOpen() && grant != null && openEpoch != minEpoch) {
-            throw new IllegalStateException(
+            ParticipantInvariants.fail(
                     "the open transaction and the grant have different epochs for producer id: "
                             + producerId);
         }
