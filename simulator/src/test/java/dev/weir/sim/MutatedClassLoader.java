@@ -47,6 +47,15 @@ final class MutatedClassLoader extends ClassLoader {
                             "throw new IllegalStateException(message);",
                             ""));
 
+    private static final Map<String, byte[]> WITHOUT_PARTICIPANT_INVARIANTS =
+            compile(
+                    Mutation.inReplica(
+                            "a participant does not check its invariants",
+                            "",
+                            "transaction/ParticipantInvariants",
+                            "throw new IllegalStateException(message);",
+                            ""));
+
     private final Mutation mutation;
     private final Map<String, byte[]> mutatedClasses;
     private final Set<String> reloadedPackages;
@@ -178,6 +187,9 @@ final class MutatedClassLoader extends ClassLoader {
                 return loaded;
             }
             var bytes = mutatedClasses.getOrDefault(name, WITHOUT_REPLICA_INVARIANTS.get(name));
+            if (bytes == null) {
+                bytes = WITHOUT_PARTICIPANT_INVARIANTS.get(name);
+            }
             if (bytes == null) {
                 bytes = original(name);
             }
