@@ -354,7 +354,7 @@ tests:
           - exp_labels: {severity: warning, job: weir}
             exp_annotations:
               runbook: docs/guides/runbook.md#weirsharerecordsdiscarded
-              summary: 'Share groups that discarded records within the last hour: 2'
+              summary: 'Share groups that have discarded records: 2'
       - {eval_time: 8m, alertname: WeirClusterDegraded, exp_alerts: []}
   - name: WeirDeadLettersFailing
     interval: 1m

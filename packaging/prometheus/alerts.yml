@@ -186,7 +186,7 @@ groups:
         expr: sum by (job) (weir_cluster_findings{code="SHARE_RECORDS_GIVEN_UP"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: 'Share groups that discarded records within the last hour: {{ $value }}'
+          summary: 'Share groups that have discarded records: {{ $value }}'
           runbook: docs/guides/runbook.md#weirsharerecordsdiscarded
       - alert: WeirDeadLettersFailing
         expr: sum by (job) (weir_cluster_findings{code="DEAD_LETTERS_FAILING"}) > 0

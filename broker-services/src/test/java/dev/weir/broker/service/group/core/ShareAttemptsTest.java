@@ -15,6 +15,7 @@ import dev.weir.broker.service.group.share.core.SessionEnd;
 import dev.weir.broker.service.group.share.core.ShareDemand;
 import dev.weir.broker.service.group.share.core.ShareEvent;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot.Failing;
+import dev.weir.broker.service.group.share.core.ShareRecord;
 import dev.weir.broker.service.group.share.core.ShareResult.RecordState;
 import dev.weir.broker.service.group.share.core.ShareTask;
 
@@ -125,6 +126,42 @@ class ShareAttemptsTest {
         assertThat(group.state().totals().discarded()).isEqualTo(1);
         assertThat(group.state().lastDiscardMs()).isPositive();
         assertThat(worker.acquire(2)).containsExactly(new AcquiredRange(1, 1, 1));
+    }
+
+    @Test
+    void discardsThatWereStoredWithoutATimeAreDatedOnce() {
+        group.append(1, 1);
+        worker.acquire(1);
+        group.call(new ShareEvent.GiveUp(PARTITION, 0));
+        long discardMs = group.state().lastDiscardMs();
+        group.advance(60_000);
+
+        group.coordinator.log.replaceAll(ShareAttemptsTest::withoutDiscardTime);
+        group.failOver();
+        long firstSeenMs = group.state().lastDiscardMs();
+        group.advance(60_000);
+        group.failOver();
+
+        assertThat(firstSeenMs).isGreaterThanOrEqualTo(discardMs + 60_000);
+        assertThat(group.state().lastDiscardMs()).isEqualTo(firstSeenMs);
+    }
+
+    private static GroupStateRecord withoutDiscardTime(GroupStateRecord record) {
+        if (record instanceof GroupStateRecord.Share(var name, ShareRecord.Header header)) {
+            return new GroupStateRecord.Share(
+                    name,
+                    new ShareRecord.Header(
+                            header.partition(),
+                            header.stateEpoch(),
+                            header.nextOffset(),
+                            header.leaderEpoch(),
+                            header.log(),
+                            header.isOrdered(),
+                            header.totals(),
+                            header.lastRemovalMs(),
+                            0));
+        }
+        return record;
     }
 
     @Test

@@ -12,9 +12,10 @@ public enum ShareProblem {
                     + " a record that can never succeed."),
     DISCARDED(
             HealthCode.SHARE_RECORDS_GIVEN_UP,
-            "has discarded records within the last hour",
+            "has discarded records",
             "They were rejected, reached the group's delivery limit or were given up, and the group"
-                    + " has no dead-letter topic. Set one to keep such records."),
+                    + " has no dead-letter topic. Set one to keep such records. This finding ends"
+                    + " after an hour without a discard."),
     DEAD_LETTERS(
             HealthCode.DEAD_LETTERS_FAILING,
             "cannot write dead letters",

@@ -62,7 +62,9 @@ final class PartitionDeliveries {
         discarded = header.totals().discarded();
         removed = header.totals().removed();
         lastRemovalMs = header.lastRemovalMs();
-        lastDiscardMs = header.lastDiscardMs();
+        // Release 0.1.0 stores no time, so its discards are reported from when they are first seen.
+        boolean isUndated = discarded > 0 && header.lastDiscardMs() == 0;
+        lastDiscardMs = isUndated ? context.wallMs() : header.lastDiscardMs();
         delayTimer = context.timers.create(this::endDelays);
     }
 
