@@ -20,6 +20,8 @@ import software.amazon.awssdk.utils.SystemSetting;
 
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -44,8 +46,15 @@ final class S3Credentials implements AwsCredentialsProvider, AutoCloseable {
         }
     }
 
+    /// Keeps the providers from being closed while they are in use. A closed one would fail, and
+    /// the request would get the credentials of the next provider.
+    private final ReadWriteLock lock = new ReentrantReadWriteLock();
+
     private volatile List<Source> sources = defaultSources();
     private volatile @Nullable AwsCredentials latest;
+
+    /// Whether [#latest] is from the current [#sources].
+    private volatile boolean isLatestCurrent;
 
     /// No provider has credentials. The message is safe to show.
     static final class MissingCredentialsException extends RuntimeException {
@@ -99,12 +108,22 @@ final class S3Credentials implements AwsCredentialsProvider, AutoCloseable {
     /// machine's role for good.
     @Override
     public AwsCredentials resolveCredentials() {
+        lock.readLock().lock();
+        try {
+            var credentials = askProviders();
+            latest = credentials;
+            isLatestCurrent = true;
+            return credentials;
+        } finally {
+            lock.readLock().unlock();
+        }
+    }
+
+    private AwsCredentials askProviders() {
         MissingCredentialsException first = null;
         for (var source : sources) {
             try {
-                var credentials = source.provider().resolveCredentials();
-                latest = credentials;
-                return credentials;
+                return source.provider().resolveCredentials();
             } catch (RuntimeException e) {
                 if (first == null && source.isConfigured().test(e)) {
                     first = new MissingCredentialsException(source.problem(), e);
@@ -120,13 +139,22 @@ final class S3Credentials implements AwsCredentialsProvider, AutoCloseable {
     }
 
     /// Called by the SDK when the store has rejected credentials. After a failed renewal, its
-    /// providers would keep returning them for one to ten minutes, so they are replaced.
+    /// providers would keep returning them for one to ten minutes, so they are replaced. That
+    /// happens once, although the store rejects all requests that are in flight.
     @Override
     public synchronized CompletableFuture<Void> invalidate(AwsCredentialsIdentity rejected) {
-        if (rejected instanceof AwsSessionCredentials && rejected.equals(latest)) {
-            var replaced = sources;
-            sources = defaultSources();
-            close(replaced);
+        if (rejected instanceof AwsSessionCredentials
+                && isLatestCurrent
+                && rejected.equals(latest)) {
+            lock.writeLock().lock();
+            try {
+                var replaced = sources;
+                sources = defaultSources();
+                isLatestCurrent = false;
+                close(replaced);
+            } finally {
+                lock.writeLock().unlock();
+            }
         }
         return CompletableFuture.completedFuture(null);
     }

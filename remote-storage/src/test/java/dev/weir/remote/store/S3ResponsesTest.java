@@ -17,15 +17,20 @@ import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import software.amazon.awssdk.auth.credentials.AwsCredentials;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -237,12 +242,7 @@ class S3ResponsesTest {
         }
 
         var token = "t".repeat(100);
-        System.setProperty(
-                "aws.webIdentityTokenFile",
-                Files.writeString(directory.resolve("token"), token).toString());
-        System.setProperty("aws.roleArn", "arn:aws:iam::123456789012:role/weir");
-        System.setProperty("aws.endpointUrlSts", server.endpoint());
-        System.setProperty("aws.region", S3Server.REGION);
+        useWebIdentity(directory, token);
         server.setRule(
                 _ ->
                         new Action.Respond(
@@ -256,5 +256,51 @@ class S3ResponsesTest {
                     .isInstanceOf(ObjectStoreException.AccessDenied.class)
                     .hasMessageContainingAll("web identity", "Untrusted [hidden]");
         }
+    }
+
+    @Test
+    void secondRejectionDoesNotInterruptTheRenewal(@TempDir Path directory) throws IOException {
+        useWebIdentity(directory, "token");
+        var exchanges = new AtomicInteger();
+        var rejected = new AtomicReference<AwsCredentials>();
+        try (var credentials = new S3Credentials()) {
+            server.setRule(
+                    _ -> {
+                        int number = exchanges.incrementAndGet();
+                        if (number == 2) {
+                            var _ = credentials.invalidate(rejected.get());
+                        }
+                        return issued("key-" + number);
+                    });
+            rejected.set(credentials.resolveCredentials());
+
+            var _ = credentials.invalidate(rejected.get());
+
+            assertThat(credentials.resolveCredentials().accessKeyId()).isEqualTo("key-2");
+            assertThat(credentials.resolveCredentials().accessKeyId()).isEqualTo("key-2");
+        }
+    }
+
+    private void useWebIdentity(Path directory, String token) throws IOException {
+        System.clearProperty("aws.accessKeyId");
+        System.setProperty(
+                "aws.webIdentityTokenFile",
+                Files.writeString(directory.resolve("token"), token).toString());
+        System.setProperty("aws.roleArn", "arn:aws:iam::123456789012:role/weir");
+        System.setProperty("aws.endpointUrlSts", server.endpoint());
+        System.setProperty("aws.region", S3Server.REGION);
+    }
+
+    private static Action issued(String accessKeyId) {
+        return new Action.Respond(
+                200,
+                Map.of(),
+                """
+                <AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials>
+                <AccessKeyId>%s</AccessKeyId><SecretAccessKey>secret</SecretAccessKey>
+                <SessionToken>session</SessionToken><Expiration>%s</Expiration>
+                </Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>
+                """
+                        .formatted(accessKeyId, Instant.now().plusSeconds(3_600)));
     }
 }
