@@ -19,6 +19,7 @@ import dev.weir.schema.WorkBudget;
 import org.jspecify.annotations.Nullable;
 
 import java.util.Collection;
+import java.util.IdentityHashMap;
 import java.util.Locale;
 import java.util.function.Supplier;
 
@@ -47,6 +48,13 @@ final class Evaluation extends ExecutionContext {
                     .annotationCollectionEnabled(true)
                     .annotationCollectionFilter(_ -> true)
                     .build();
+
+    /// The outcome of a subschema for one object or array.
+    private record Outcome(JsonNode value, @Nullable Error error) {}
+
+    /// The last outcome of each shared subschema. The alternatives of a union often extend one
+    /// base.
+    private final IdentityHashMap<SubschemaValidator, Outcome> outcomes = new IdentityHashMap<>(0);
 
     final WorkBudget budget;
     private int depth;
@@ -117,7 +125,12 @@ final class Evaluation extends ExecutionContext {
                 recipient != null || validator.needsAnnotations() ? new CountedAnnotations() : null;
         currentLocation = location;
         collected = own;
-        validator.checkKeywords(this, value, location);
+        // An outcome lacks the annotations, and equal scalars at two locations can be one object.
+        if (own == null && validator.isShared() && value.isContainerNode()) {
+            checkOnce(validator, value, location);
+        } else {
+            validator.checkKeywords(this, value, location);
+        }
         if (own != null) {
             annotationEntries -= own.entries;
             if (recipient != null && !hasFailed()) {
@@ -127,6 +140,19 @@ final class Evaluation extends ExecutionContext {
         collected = outer;
         currentLocation = outerLocation;
         depth--;
+    }
+
+    @SuppressWarnings("ReferenceEquality")
+    private void checkOnce(SubschemaValidator validator, JsonNode value, NodePath location) {
+        Outcome last = outcomes.get(validator);
+        if (last == null || last.value() != value) {
+            budget.spend(last == null ? 8 : 1);
+            validator.checkKeywords(this, value, location);
+            outcomes.put(
+                    validator, new Outcome(value, hasFailed() ? getErrors().getFirst() : null));
+        } else if (last.error() != null) {
+            addError(last.error());
+        }
     }
 
     boolean hasFailed() {

@@ -30,6 +30,7 @@ final class SubschemaValidator extends Schema {
     private final int types;
     private final boolean needsAnnotations;
     private final List<TypedCheck> checks = new ArrayList<>(0);
+    private int parents;
 
     SubschemaValidator(Subschema schema, SchemaContext context) {
         super(
@@ -51,6 +52,16 @@ final class SubschemaValidator extends Schema {
     /// Adds a check for values of the given [TypeMasks].
     void add(int valueTypes, Check check) {
         checks.add(new TypedCheck(valueTypes, check));
+    }
+
+    void addParent() {
+        parents++;
+    }
+
+    /// Returns whether several subschemas refer to this one, so that it can meet a value
+    /// repeatedly.
+    boolean isShared() {
+        return parents > 1;
     }
 
     boolean needsAnnotations() {

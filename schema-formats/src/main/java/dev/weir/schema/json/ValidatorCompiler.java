@@ -203,6 +203,7 @@ final class ValidatorCompiler {
     }
 
     private void putChildren(Applicator applicator, Map<String, Subschema> children) {
+        children.values().forEach(child -> validatorOf(child).addParent());
         switch (applicator.form) {
             case SINGLE ->
                     keywords.set(
@@ -301,14 +302,38 @@ final class ValidatorCompiler {
             return;
         }
         var check = library(KeywordType.fromValue(union.keyword), 1);
+        var discriminator = Discriminator.find(schema.all(union)).orElse(null);
         validator.add(
                 TypeMasks.ALL,
                 (evaluation, value, location) -> {
+                    if (discriminator != null && value.has(discriminator.property())) {
+                        applySelected(union, discriminator, evaluation, value, location);
+                        return;
+                    }
                     check.run(evaluation, value, location);
                     if (evaluation.hasFailed()) {
                         keepOneError(union, evaluation, location);
                     }
                 });
+    }
+
+    private static void applySelected(
+            Applicator union,
+            Discriminator discriminator,
+            Evaluation evaluation,
+            JsonNode value,
+            NodePath location) {
+        evaluation.budget.spend(JsonValues.steps(discriminator.property()));
+        String key = JsonValues.key(value.get(discriminator.property()), evaluation.budget);
+        Subschema selected = discriminator.alternatives().get(key);
+        if (selected == null) {
+            evaluation.fail(
+                    union.keyword,
+                    location.append(discriminator.property()),
+                    () -> "matches no alternative of " + union.keyword);
+        } else {
+            evaluation.apply(validatorOf(selected), value, location);
+        }
     }
 
     /// Returns the keys of the values if every alternative is another constant, and otherwise an
