@@ -39,8 +39,8 @@ final class JournalRecovery implements SegmentRestorer.Logs {
         // Until the directory is open, nothing in it can be deleted to free space.
         disk.runWithReservedSpace(
                 () -> onReplayed(JournalReplay.run(disk, directory.path(), this, this::onLoss)));
-        if (verification.hasLostJournal()) {
-            // The page cache may have the only copy of the lost frames' records, and the logs are
+        if (verification.hasLostJournal() || directory.hasTornJournal()) {
+            // The page cache may have the only copy of an invalid frame's records, and the logs are
             // not opened until the node has metadata.
             directory.partitions().forEach(id -> files(id).flushSegmentsFrom(recoveryPoint(id)));
         }

@@ -396,6 +396,20 @@ class JournalTest {
     }
 
     @Test
+    void recordsOfAnInvalidLastFrameAreFlushedFromThePageCache() {
+        start(CONFIG, 3);
+        appendAndFlush(logs);
+        var restarted = disk.restarted();
+        restarted.corrupt(JOURNAL, 100, 1);
+        long endOffset = logs.getFirst().logEndOffset();
+
+        reopen(restarted);
+
+        assertThat(open(reopen(restarted.crashed(CrashPolicy.none())), 0).logEndOffset())
+                .isEqualTo(endOffset);
+    }
+
+    @Test
     void emptyJournalFileIsReportedAsALoss() {
         startWithFrames(3);
         var crashed = afterPowerLoss();
