@@ -281,6 +281,21 @@ class S3ResponsesTest {
         }
     }
 
+    /// Some of the SDK's providers are singletons; see
+    /// https://github.com/awslabs/aws-java-nio-spi-for-s3/issues/494.
+    @Test
+    void closingOneStoreLeavesTheCredentialsOfAnother(@TempDir Path directory) throws IOException {
+        useWebIdentity(directory, "token");
+        server.setRule(_ -> issued("key"));
+        try (var credentials = new S3Credentials()) {
+            try (var other = new S3Credentials()) {
+                var _ = other.resolveCredentials();
+            }
+
+            assertThat(credentials.resolveCredentials().accessKeyId()).isEqualTo("key");
+        }
+    }
+
     private void useWebIdentity(Path directory, String token) throws IOException {
         System.clearProperty("aws.accessKeyId");
         System.setProperty(
