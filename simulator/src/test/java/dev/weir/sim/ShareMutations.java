@@ -185,8 +185,8 @@ final class ShareMutations {
                             "makes gRPC members wait for the acknowledgement of a loss",
                             "STUCK",
                             "PartitionDeliveries",
-                            "return holder.id.isKafka() &&",
-                            "return"),
+                            "return holder.id.isKafka()",
+                            "return true"),
                     inShare(
                             "keeps Kafka's consumers waiting after the acknowledgement",
                             "STUCK",
@@ -203,7 +203,7 @@ final class ShareMutations {
                     inShare(
                             "waits for a loss to be recorded that it does not report",
                             "STUCK",
-                            "SharePartition",
+                            "UnrecordedLoss",
                             "context.host.run(new ShareTask.ReportLoss(context.group, id));",
                             ""),
                     inShare(

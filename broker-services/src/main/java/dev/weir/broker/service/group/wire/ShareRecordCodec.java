@@ -82,6 +82,7 @@ final class ShareRecordCodec {
                                     .setNextOffset(header.nextOffset())
                                     .setLeaderEpoch(header.leaderEpoch())
                                     .setLog(LogVersionCodec.encode(header.log()))
+                                    .setLossFoundInEpoch(header.lossFoundInEpoch())
                                     .setOrdered(header.isOrdered())
                                     .setAccepted(header.totals().accepted())
                                     .setRedelivered(header.totals().redelivered())
@@ -213,6 +214,7 @@ final class ShareRecordCodec {
                 header.getNextOffset(),
                 header.getLeaderEpoch(),
                 LogVersionCodec.decode(header.hasLog(), header.getLog(), header.getLeaderEpoch()),
+                header.getLossFoundInEpoch(),
                 header.getOrdered(),
                 totals,
                 header.getLastRemovalMs(),

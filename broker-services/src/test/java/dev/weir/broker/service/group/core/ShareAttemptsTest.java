@@ -156,6 +156,7 @@ class ShareAttemptsTest {
                             header.nextOffset(),
                             header.leaderEpoch(),
                             header.log(),
+                            header.lossFoundInEpoch(),
                             header.isOrdered(),
                             header.totals(),
                             header.lastRemovalMs(),

@@ -186,6 +186,21 @@ class ShareTruncationTest {
     }
 
     @Test
+    void onlyKafkaConsumersWaitWhileALossCannotBeRecorded() {
+        group.addLaggingReplica();
+        acquireOffsetOne();
+
+        group.electUnnoticed(1, 0);
+        group.append(5, 1);
+        group.failOver();
+
+        assertThat(kafka.acquire(10)).isEmpty();
+        assertThat(kafka.tryAcknowledge(ACCEPT, 1, 1)).isFalse();
+        assertThat(grpc.acquire(10)).containsExactly(new AcquiredRange(1, 5, 1));
+        grpc.acknowledge(ACCEPT, 1, 5);
+    }
+
+    @Test
     void resetBeyondTheEndOfTheLogIsNoLoss() {
         group.append(1, 1);
         group.call(heartbeat(-1));

@@ -36,6 +36,7 @@ final class PartitionDeliveries {
 
     private final ShareContext context;
     private final UnfinishedRecords records;
+    private final UnrecordedLoss unrecordedLoss;
     private final ShareTimers.Timer delayTimer;
     private long accepted;
     private long redelivered;
@@ -51,10 +52,14 @@ final class PartitionDeliveries {
     private long lowestGapOffset = Long.MAX_VALUE;
 
     PartitionDeliveries(
-            ShareContext context, ShareRecord.Header header, UnfinishedRecords records) {
+            ShareContext context,
+            ShareRecord.Header header,
+            UnfinishedRecords records,
+            UnrecordedLoss unrecordedLoss) {
         this.context = context;
         this.id = header.partition();
         this.records = records;
+        this.unrecordedLoss = unrecordedLoss;
         readFailures = new ReadFailures(records);
         accepted = header.totals().accepted();
         redelivered = header.totals().redelivered();
@@ -137,7 +142,8 @@ final class PartitionDeliveries {
     /// Returns whether the session must wait for an operator; see [LossHold]. A gRPC session never
     /// does, because its acknowledgements name their delivery.
     boolean isOnHoldFor(LockHolder holder) {
-        return holder.id.isKafka() && LossHold.appliesTo(id, context.host.image());
+        return holder.id.isKafka()
+                && (unrecordedLoss.exists() || LossHold.appliesTo(id, context.host.image()));
     }
 
     /// Returns whether the session's next record would be one that is delivered alone.

@@ -96,6 +96,11 @@ final class PositionValidation {
     }
 
     private boolean mayHaveLostRecordsSinceValidation() {
-        return log.leaderEpoch() >= 0 && log.leaderEpoch() < firstIntactEpoch;
+        return log.leaderEpoch() >= 0 && mayHaveLostRecordsSince(log.leaderEpoch());
+    }
+
+    /// Returns whether an unclean election or a quorum recovery has followed this leader epoch.
+    boolean mayHaveLostRecordsSince(int leaderEpoch) {
+        return leaderEpoch < firstIntactEpoch;
     }
 }

@@ -59,6 +59,7 @@ final class SharePartition {
     private final ShareContext context;
     private final Supplier<ShareRecord.Topic> topic;
     private final PositionValidation validation;
+    private final UnrecordedLoss unrecordedLoss;
     private final UnfinishedRecords records;
     private final ReadAheadLimits limits;
     private final PartitionPages pages;
@@ -92,6 +93,7 @@ final class SharePartition {
         storedHeader = header;
         nextOffset = header.nextOffset();
         validation = new PositionValidation(header);
+        unrecordedLoss = new UnrecordedLoss(context, header, validation);
         lastScanMs = context.nowMs();
         lastDemandMs = context.nowMs();
         pages = new PartitionPages(context, id, stateEpoch);
@@ -101,7 +103,7 @@ final class SharePartition {
                         header.isOrdered() && context.config.isOrdered,
                         pages::onRecordChanged);
         limits = new ReadAheadLimits(context, records);
-        deliveries = new PartitionDeliveries(context, header, records);
+        deliveries = new PartitionDeliveries(context, header, records, unrecordedLoss);
         scans = new TaskAttempts(context, 100, 5_000, this::markDirty);
         copies = new TaskAttempts(context, 1_000, 10_000, this::markDirty);
         revisit = context.timers.create(this::markDirty);
@@ -296,30 +298,8 @@ final class SharePartition {
 
     private void onTruncated(long offset, LogVersion version) {
         if (validation.provesUnrecordedLoss(version, nextOffset)) {
-            reportLoss();
-        } else {
-            truncate(offset, version);
+            unrecordedLoss.onFound(version.leaderEpoch());
         }
-    }
-
-    /// Has the controller record a loss. The position stays unchanged until the metadata shows it,
-    /// so every further scan finds the loss again, also that of a new coordinator.
-    private void reportLoss() {
-        var state = context.host.image().topics().partition(id).orElseThrow();
-        // The loss is not final while another replica may have the records.
-        if (state.isr().size() < state.replicas().size()) {
-            scans.fail(
-                    "the leader lacks records that the group has read, and a replica that may have them is out of sync; start it, or accept the loss with 'weir cluster elect-leaders --topic %s --partition %d --unclean'"
-                            .formatted(topic.get().name(), id.partition()));
-        } else {
-            context.host.run(new ShareTask.ReportLoss(context.group, id));
-            scans.fail(
-                    "the leader lacks records that the group has read, and the controller has not"
-                            + " recorded the loss yet");
-        }
-    }
-
-    private void truncate(long offset, LogVersion version) {
         nextOffset = Math.min(nextOffset, offset);
         deliveries.removeFrom(nextOffset);
         records.onTruncated(nextOffset);
@@ -419,6 +399,7 @@ final class SharePartition {
                         nextOffset,
                         validation.validatedEpoch(),
                         validation.log(),
+                        unrecordedLoss.foundInEpoch(),
                         records.isOrdered(),
                         deliveries.totals(),
                         deliveries.lastRemovalMs(),
@@ -429,8 +410,8 @@ final class SharePartition {
         }
     }
 
-    /// Starts the scan and the copy that are due. Must follow [#persist], so that a task never
-    /// depends on state that could be lost.
+    /// Starts the tasks that are due. Must follow [#persist], so that a task never depends on state
+    /// that could be lost.
     ///
     /// @param readAhead the number of available records to aim for
     void startTasks(int readAhead) {
@@ -439,6 +420,10 @@ final class SharePartition {
         }
         if (untilIdleMs() > 0 && records.size() > IDLE_READ_AHEAD / context.partitionCount) {
             revisitIn(untilIdleMs());
+        }
+        if (unrecordedLoss.exists()) {
+            unrecordedLoss.maybeReport();
+            revisitIn(UnrecordedLoss.REPORT_INTERVAL_MS);
         }
         if (records.archiving.isEmpty()) {
             copies.clear();
@@ -605,11 +590,20 @@ final class SharePartition {
                 records.counts(),
                 deliveries.totals(),
                 limit(),
-                scans.failure().isEmpty() ? deliveries.readFailures.cause() : scans.failure(),
+                readFailure(),
                 copies.failure(),
                 deliveries.lastRemovalMs(),
                 deliveries.lastDiscardMs(),
                 deliveries.failing());
+    }
+
+    private String readFailure() {
+        if (!scans.failure().isEmpty()) {
+            return scans.failure();
+        }
+        return unrecordedLoss.exists()
+                ? unrecordedLoss.describe(topic.get().name())
+                : deliveries.readFailures.cause();
     }
 
     ShareResult.Inspected inspect(long offset) {

@@ -104,6 +104,8 @@ public sealed interface ShareRecord {
     /// @param stateEpoch rises with each reset
     /// @param leaderEpoch the last leader epoch in which `nextOffset` was validated, or -1
     /// @param log the log that the offsets refer to
+    /// @param lossFoundInEpoch the last leader epoch in which the group found an [UnrecordedLoss],
+    ///   or 0
     /// @param isOrdered whether all unfinished records are delivered in order per key
     record Header(
             TopicIdPartition partition,
@@ -111,6 +113,7 @@ public sealed interface ShareRecord {
             long nextOffset,
             int leaderEpoch,
             LogVersion log,
+            int lossFoundInEpoch,
             boolean isOrdered,
             Totals totals,
             long lastRemovalMs,
@@ -126,6 +129,7 @@ public sealed interface ShareRecord {
                     offset,
                     -1,
                     LogVersion.inEpoch(chosenInEpoch),
+                    0,
                     false,
                     new Totals(0, 0, 0, 0, 0),
                     0,
