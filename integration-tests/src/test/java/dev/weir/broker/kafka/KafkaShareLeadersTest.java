@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /// Tests Kafka's share consumer on a topic whose three partitions have different leaders.
 @Tag("long")
@@ -122,5 +123,41 @@ class KafkaShareLeadersTest {
         }
 
         assertThat(offsets).hasSize(100).doesNotHaveDuplicates();
+    }
+
+    @Test
+    void workerWithRecordLimitAndABacklogGetsTheJobsOfOtherLeadersOnce() throws Exception {
+        var name = "share-leaders-focus";
+        create(name);
+        queues.produce(name, 0, 200);
+        var settings =
+                Map.<String, Object>of("max.poll.records", 1, "share.acquire.mode", "record_limit");
+        var jobs = new ArrayList<String>();
+
+        try (var worker = queues.consumer(name, settings)) {
+            Consumer<ConsumerRecord<String, String>> process =
+                    job -> {
+                        jobs.add(job.partition() + "@" + job.offset());
+                        worker.acknowledge(job);
+                    };
+            var first = next(worker);
+            // The epoch rises when the assignment is narrowed to the backlog.
+            Await.await("the member's second assignment").until(() -> memberEpoch(name) > 1);
+            queues.produce(name, 1, 1);
+            queues.produce(name, 2, 1);
+            first.forEach(process);
+            Await.repeatUntil(
+                    "all jobs",
+                    Await.TIMEOUT,
+                    () -> jobs.size() == 202,
+                    () -> worker.poll(Duration.ofMillis(50)).forEach(process));
+        }
+
+        assertThat(jobs).doesNotHaveDuplicates().contains("1@0", "2@0");
+    }
+
+    private int memberEpoch(String group) throws Exception {
+        var described = queues.admin.describeShareGroups(List.of(group)).all().get().get(group);
+        return described.members().iterator().next().memberEpoch();
     }
 }

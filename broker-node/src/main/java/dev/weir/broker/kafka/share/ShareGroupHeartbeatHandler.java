@@ -8,12 +8,14 @@ import dev.weir.broker.kafka.group.GroupMemberFields;
 import dev.weir.broker.service.group.share.core.ShareEvent;
 import dev.weir.broker.service.group.share.core.ShareResult;
 import dev.weir.broker.service.share.model.ShareService;
+import dev.weir.common.TopicIdPartition;
 
 import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData.Assignment;
 import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData.TopicPartitions;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
@@ -54,17 +56,25 @@ record ShareGroupHeartbeatHandler(ShareService service)
         if (membership.epoch() != request.memberEpoch() || request.subscribedTopicNames() != null) {
             var topics =
                     membership.assignment().stream()
-                            .map(ShareGroupHeartbeatHandler::allPartitions)
+                            .map(topic -> partitions(topic, membership.focus()))
+                            .filter(topic -> !topic.partitions().isEmpty())
                             .toList();
             response.setAssignment(new Assignment().setTopicPartitions(topics));
         }
         return response.setHeartbeatIntervalMs(membership.heartbeatIntervalMs());
     }
 
-    private static TopicPartitions allPartitions(ShareResult.AssignedTopic topic) {
+    private static TopicPartitions partitions(
+            ShareResult.AssignedTopic topic, List<TopicIdPartition> focus) {
+        var numbers =
+                focus.isEmpty()
+                        ? IntStream.range(0, topic.partitionCount()).boxed()
+                        : focus.stream()
+                                .filter(id -> id.topicId().equals(topic.id()))
+                                .map(TopicIdPartition::partition);
         return new TopicPartitions()
                 .setTopicId(KafkaUuids.toKafka(topic.id()))
-                .setPartitions(IntStream.range(0, topic.partitionCount()).boxed().toList());
+                .setPartitions(numbers.toList());
     }
 
     private static ShareGroupHeartbeatResponseData errorResponse(ShareFailure failure) {

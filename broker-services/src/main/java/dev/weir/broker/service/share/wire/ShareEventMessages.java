@@ -106,6 +106,7 @@ public final class ShareEventMessages {
                             .setId(TopicRefs.bytes(topic.id()))
                             .setPartitionCount(topic.partitionCount()));
         }
+        result.focus().forEach(id -> message.addFocus(ShareLogMessages.encode(id)));
         return message.build();
     }
 
@@ -247,7 +248,10 @@ public final class ShareEventMessages {
                             topic.getPartitionCount()));
         }
         return new ShareResult.Membership(
-                message.getEpoch(), message.getHeartbeatIntervalMs(), assignment);
+                message.getEpoch(),
+                message.getHeartbeatIntervalMs(),
+                assignment,
+                message.getFocusList().stream().map(ShareLogMessages::decode).toList());
     }
 
     static ShareResult.Polled decode(SharePollResponse message) {

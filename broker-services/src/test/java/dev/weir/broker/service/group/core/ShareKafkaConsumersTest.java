@@ -69,6 +69,13 @@ class ShareKafkaConsumersTest {
             return held;
         }
 
+        /// Accepts all available records.
+        void drain() {
+            do {
+                fetch();
+            } while (held > 0);
+        }
+
         Acknowledgement acknowledgement(Acknowledgement.Type type) {
             return Acknowledgement.of(partition, first, first + held - 1, type);
         }
@@ -244,6 +251,63 @@ class ShareKafkaConsumersTest {
         assertThat(outcome(wait)).isEmpty();
         group.advance(1);
         assertThat(outcome(wait)).contains(false);
+    }
+
+    private ShareResult.Membership heartbeat() {
+        return (ShareResult.Membership) group.call(ShareGroupFixture.heartbeat("c", 0));
+    }
+
+    private void leaveBacklogOnlyInFirstPartition() {
+        group.append(3 * BATCH, 1);
+        new Fetcher("x", 1, true).drain();
+        new Fetcher("y", 2, true).drain();
+    }
+
+    @Test
+    void consumerThatAsksLeadersInTurnIsAssignedOnlyThePartitionsWithRecords() {
+        var consumer = consumer("c", false);
+        var joined = heartbeat();
+        leaveBacklogOnlyInFirstPartition();
+
+        var focused = heartbeat();
+
+        assertThat(joined.focus()).isEmpty();
+        assertThat(focused.focus()).containsExactly(PARTITION);
+        assertThat(focused.epoch()).isGreaterThan(joined.epoch());
+        assertThat(focused.heartbeatIntervalMs()).isEqualTo(500);
+        assertThat(heartbeat()).isEqualTo(focused);
+
+        assertThat(consumer.getFirst().fetch()).isEqualTo(BATCH);
+        assertThat(consumer.getFirst().fetch()).isEqualTo(BATCH);
+
+        assertThat(heartbeat().focus()).isEmpty();
+        assertThat(heartbeat().heartbeatIntervalMs()).isEqualTo(joined.heartbeatIntervalMs());
+    }
+
+    @Test
+    void omittedPartitionReturnsWithARecordThatArrivesMuchLater() {
+        var consumer = consumer("c", false);
+        leaveBacklogOnlyInFirstPartition();
+        var other = consumer.get(2);
+        for (int second = 0; second < 120; second++) {
+            heartbeat();
+            consumer.getFirst().await();
+            group.advance(1_000);
+        }
+        assertThat(heartbeat().focus()).containsExactly(PARTITION);
+
+        group.append(1, 1);
+        new Fetcher("x", 1, true).drain();
+
+        assertThat(heartbeat().focus()).containsExactly(PARTITION, other.partition);
+    }
+
+    @Test
+    void consumerThatAsksAllLeadersAtOnceKeepsAllPartitions() {
+        consumer("c", true);
+        leaveBacklogOnlyInFirstPartition();
+
+        assertThat(heartbeat().focus()).isEmpty();
     }
 
     @Test

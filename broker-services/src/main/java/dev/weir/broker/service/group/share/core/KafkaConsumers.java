@@ -21,7 +21,8 @@ import java.util.function.Predicate;
 ///   application. It does not renew the locks of the others. Its sessions therefore share that
 ///   limit, and take turns so that no leader is left out.
 /// - With a strict record limit, it fetches from one leader at a time. A session without records
-///   therefore stops waiting when another session of the consumer has some.
+///   therefore stops waiting when another session of the consumer has some. See also
+///   [AssignmentFocus].
 ///
 /// Not thread-safe.
 final class KafkaConsumers {
@@ -112,6 +113,17 @@ final class KafkaConsumers {
                 byMemberId.remove(holder.memberId);
             }
         }
+    }
+
+    /// Returns a consumer's sessions if it fetches from one leader at a time, and otherwise none.
+    List<LockHolder> sessionsAskingInTurn(String memberId) {
+        var consumer = byMemberId.get(memberId);
+        return consumer == null
+                ? List.of()
+                : consumer.sessions.stream()
+                        .filter(session -> !session.demand.completesBatch())
+                        .map(session -> session.holder)
+                        .toList();
     }
 
     /// Returns the other sessions of the same consumer.

@@ -40,9 +40,9 @@ public final class ShareGroup {
     public ShareGroup(String name, ShareGroupHost host) {
         this.host = host;
         context = new ShareContext(name, host);
-        members = new ShareMembers(context);
         topics = new SubscribedTopics(context);
         var consumers = new KafkaConsumers(context, topics);
+        members = new ShareMembers(context, new AssignmentFocus(topics, consumers));
         holders = new LockHolders(context, consumers);
         waiters = new ShareWaiters(context, topics, holders, consumers);
         polls = new PollProcessor(context, topics, holders, waiters, consumers);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.share.core;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.TopicImage;
 
 import org.jspecify.annotations.Nullable;
@@ -22,14 +23,17 @@ final class ShareMembers {
     private record Member(
             ShareRecord.Member stored,
             @Nullable List<ShareResult.AssignedTopic> assignment,
+            List<TopicIdPartition> focus,
             ShareTimers.Timer session) {}
 
     private final ShareContext context;
+    private final AssignmentFocus focuses;
     private final SortedMap<String, Member> members = new TreeMap<>();
     private int groupEpoch;
 
-    ShareMembers(ShareContext context) {
+    ShareMembers(ShareContext context, AssignmentFocus focuses) {
         this.context = context;
+        this.focuses = focuses;
     }
 
     boolean isEmpty() {
@@ -46,7 +50,7 @@ final class ShareMembers {
 
     void restore(ShareRecord.Member stored) {
         groupEpoch = Math.max(groupEpoch, stored.epoch());
-        put(stored, null);
+        put(stored, null, List.of());
     }
 
     /// Returns an error if the sender of a heartbeat may not join or stay.
@@ -84,7 +88,10 @@ final class ShareMembers {
                         .flatMap(name -> context.host.image().topics().topic(name).stream())
                         .map(ShareMembers::toAssignment)
                         .toList();
-        if (before == null || !assignment.equals(before.assignment)) {
+        var focus = List.copyOf(focuses.of(heartbeat.memberId(), assignment));
+        if (before == null
+                || !assignment.equals(before.assignment)
+                || !focus.equals(before.focus)) {
             groupEpoch++;
             context.host.write(new ShareRecord.GroupEpoch(groupEpoch));
             stored = updated(heartbeat, groupEpoch);
@@ -92,9 +99,12 @@ final class ShareMembers {
         if (before == null || !stored.equals(before.stored)) {
             context.host.write(stored);
         }
-        put(stored, assignment);
-        return new ShareResult.Membership(
-                stored.epoch(), context.config.heartbeatIntervalMs(), assignment);
+        put(stored, assignment, focus);
+        int intervalMs = context.config.heartbeatIntervalMs();
+        if (!focus.isEmpty()) {
+            intervalMs = Math.min(intervalMs, AssignmentFocus.HEARTBEAT_INTERVAL_MS);
+        }
+        return new ShareResult.Membership(stored.epoch(), intervalMs, assignment, focus);
     }
 
     private static ShareResult.AssignedTopic toAssignment(TopicImage topic) {
@@ -117,13 +127,15 @@ final class ShareMembers {
     }
 
     private void put(
-            ShareRecord.Member stored, @Nullable List<ShareResult.AssignedTopic> assignment) {
+            ShareRecord.Member stored,
+            @Nullable List<ShareResult.AssignedTopic> assignment,
+            List<TopicIdPartition> focus) {
         var memberId = stored.memberId();
         var before = members.get(memberId);
         var session =
                 before == null ? context.timers.create(() -> remove(memberId)) : before.session;
         session.set(context.nowMs() + context.config.sessionTimeoutMs());
-        members.put(memberId, new Member(stored, assignment, session));
+        members.put(memberId, new Member(stored, assignment, focus, session));
         context.host.chargeState(
                 ShareSizes.onHeap(stored)
                         - (before == null ? 0 : ShareSizes.onHeap(before.stored)));

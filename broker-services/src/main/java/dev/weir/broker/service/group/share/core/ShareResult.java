@@ -20,8 +20,19 @@ public sealed interface ShareResult {
     ///
     /// @param epoch -1 after leaving
     /// @param assignment the subscribed topics that exist, sorted by name; always complete
-    record Membership(int epoch, int heartbeatIntervalMs, List<AssignedTopic> assignment)
-            implements ShareResult {}
+    /// @param focus unless empty, the only partitions that a Kafka consumer should fetch
+    record Membership(
+            int epoch,
+            int heartbeatIntervalMs,
+            List<AssignedTopic> assignment,
+            List<TopicIdPartition> focus)
+            implements ShareResult {
+
+        /// Creates the state of a member that fetches all partitions of its topics.
+        public Membership(int epoch, int heartbeatIntervalMs, List<AssignedTopic> assignment) {
+            this(epoch, heartbeatIntervalMs, assignment, List.of());
+        }
+    }
 
     /// A topic of which a member may read all partitions.
     record AssignedTopic(String name, UUID id, int partitionCount) {}
