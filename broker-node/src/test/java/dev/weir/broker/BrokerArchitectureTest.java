@@ -15,8 +15,6 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
 
 import dev.weir.broker.cluster.routing.LeaderRouter;
 import dev.weir.broker.cluster.routing.Route;
@@ -31,6 +29,7 @@ import dev.weir.broker.foundation.security.Authorizer;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.bootstrap.Bootstrap;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.net.Socket;
@@ -40,14 +39,10 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /// Enforces the dependency rules of the broker's packages with ArchUnit.
+@Tag("long")
 class BrokerArchitectureTest {
 
-    /// Shared with [PackageDependenciesTest], because importing the classes takes seconds.
-    static final JavaClasses CLASSES =
-            new ClassFileImporter()
-                    .withImportOption(new ImportOption.DoNotIncludeTests())
-                    .withImportOption(location -> !location.contains("-tests.jar"))
-                    .importPackages("dev.weir.broker");
+    static final JavaClasses CLASSES = MainClasses.in("dev.weir.broker..");
 
     private static final DescribedPredicate<JavaClass> ADAPTERS =
             resideInAnyPackage(

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.Arrays;
@@ -21,6 +22,7 @@ import java.util.stream.Collectors;
 /// A *service* implements a capability independently of any protocol. A *protocol adapter*
 /// translates a request, calls a service, and translates the result. No service depends on an
 /// adapter, and no adapter depends on another adapter.
+@Tag("long")
 class PackageDependenciesTest {
 
     private static final String NODE = "dev.weir.broker";

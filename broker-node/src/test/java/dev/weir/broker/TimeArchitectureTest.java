@@ -4,22 +4,18 @@ package dev.weir.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaField;
 import com.tngtech.archunit.core.domain.JavaMethod;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
 
 import dev.weir.time.Clock;
 import dev.weir.time.Scheduler;
 
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -27,36 +23,23 @@ import java.util.stream.Stream;
 
 /// Checks that the server modules declare no interfaces for reading the time or scheduling tasks
 /// other than [Clock] and [Scheduler].
+@Tag("long")
 class TimeArchitectureTest {
 
     private static final String TIME_NAME =
             "(clock|now|time|nanoTime|wall|monotonic)(Clock|Time)?(Ms|Ns)?";
 
-    private static final List<JavaClass> CLASSES = new ArrayList<>();
-
-    @BeforeAll
-    static void importClasses() {
-        CLASSES.addAll(BrokerArchitectureTest.CLASSES);
-        CLASSES.addAll(
-                new ClassFileImporter()
-                        .withImportOption(new ImportOption.DoNotIncludeTests())
-                        .withImportOption(location -> !location.contains("-tests.jar"))
-                        .withImportOption(location -> !location.contains("/v1/"))
-                        .importPackages(
-                                "dev.weir.time",
-                                "dev.weir.address",
-                                "dev.weir.common",
-                                "dev.weir.file",
-                                "dev.weir.log",
-                                "dev.weir.mailbox",
-                                "dev.weir.metadata",
-                                "dev.weir.replica"));
-    }
-
-    @AfterAll
-    static void releaseClasses() {
-        CLASSES.clear();
-    }
+    private static final JavaClasses CLASSES =
+            MainClasses.in(
+                    "dev.weir.broker..",
+                    "dev.weir.time..",
+                    "dev.weir.address..",
+                    "dev.weir.common..",
+                    "dev.weir.file..",
+                    "dev.weir.log..",
+                    "dev.weir.mailbox..",
+                    "dev.weir.metadata..",
+                    "dev.weir.replica..");
 
     @Test
     void noOtherInterfaceSchedulesTasks() {

@@ -8,10 +8,12 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Checks the dependencies of the `cli` module with ArchUnit: it must not use server code or have
 /// package cycles, and only its migration code may use Kafka's library.
+@Tag("long")
 class CliArchitectureTest {
 
     private static final JavaClasses CLASSES =

@@ -17,9 +17,11 @@ import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Enforces the dependency rules of the client's packages with ArchUnit.
+@Tag("long")
 class ClientArchitectureTest {
 
     private static final JavaClasses CLASSES =

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.internal.core.BatchFailure;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.Collections;
@@ -15,6 +16,7 @@ import java.util.Map;
 /// Runs [ProducerSimulation] with many seeds, and checks that records are stored at most once, in
 /// order and at their acknowledged offsets. The simulated cluster loses, delays and rejects
 /// requests, breaks streams and moves leaders.
+@Tag("long")
 class ProducerSimulationTest {
 
     private static final int SEEDS = Integer.getInteger("sim.seeds", 400);

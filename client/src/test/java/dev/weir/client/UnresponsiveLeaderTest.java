@@ -8,6 +8,7 @@ import dev.weir.testkit.TcpProxy;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -18,6 +19,7 @@ import java.util.function.BooleanSupplier;
 
 /// Tests that readers and group members fail over when a node stops responding while its
 /// connections stay open. A [TcpProxy] simulates the failure.
+@Tag("long")
 class UnresponsiveLeaderTest {
 
     private static final int TIMEOUT_SECONDS = 20;

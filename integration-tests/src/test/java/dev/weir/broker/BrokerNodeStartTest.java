@@ -11,6 +11,7 @@ import dev.weir.common.config.ConfigKey;
 import dev.weir.common.config.ConfigKeys;
 
 import org.assertj.core.api.AbstractThrowableAssert;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,6 +31,7 @@ import java.util.regex.Pattern;
 
 /// Tests that a node with an unusable directory or address fails to start with a one-line error,
 /// and that it starts with every numeric key at its minimum.
+@Tag("long")
 class BrokerNodeStartTest {
 
     @TempDir private Path directory;

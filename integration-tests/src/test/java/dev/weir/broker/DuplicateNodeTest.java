@@ -12,6 +12,7 @@ import dev.weir.broker.node.BrokerStartException;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,6 +24,7 @@ import java.util.Map;
 import java.util.UUID;
 
 /// Tests that a broker is rejected if it uses the node ID or an address of a running node.
+@Tag("long")
 class DuplicateNodeTest {
 
     @TempDir private Path directory;

@@ -31,6 +31,7 @@ import java.util.concurrent.TimeUnit;
 
 /// Tests host names with underscores, which are not valid in a URL, and IPv6 addresses, which need
 /// brackets, in client, inter-node and quorum addresses.
+@Tag("long")
 class HostNamesTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -63,7 +64,6 @@ class HostNamesTest {
     }
 
     @Test
-    @Tag("long")
     void votersWithUnderscoreInHostFormQuorum() {
         try (var cluster = TestCluster.builder(directory).nodes(3).voterHost("weir_3").start()) {
             assertThat(cluster.halts()).isEmpty();

@@ -13,6 +13,7 @@ import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -20,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /// Tests clients whose only bootstrap node is also the leader of the only partition that they use.
+@Tag("long")
 class SingleBootstrapFailoverTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);

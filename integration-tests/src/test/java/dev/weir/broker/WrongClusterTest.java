@@ -36,6 +36,7 @@ import io.grpc.stub.MetadataUtils;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -57,6 +58,7 @@ import java.util.stream.Stream;
 /// Tests clients of a cluster whose advertised address leads to a different cluster. This happens
 /// when a cluster is reached through port forwarding from a machine that runs its own cluster. Both
 /// clusters have the same topics.
+@Tag("long")
 class WrongClusterTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(20);

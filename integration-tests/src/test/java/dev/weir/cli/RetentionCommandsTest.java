@@ -17,6 +17,7 @@ import dev.weir.client.WeirClient;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,6 +30,7 @@ import java.util.stream.IntStream;
 
 /// Tests topic defaults and deletion previews on three nodes. Node 2's file has a retention of 1
 /// ms, and the other files keep records forever.
+@Tag("long")
 class RetentionCommandsTest {
 
     private static final long DAY_MS = TimeUnit.DAYS.toMillis(1);

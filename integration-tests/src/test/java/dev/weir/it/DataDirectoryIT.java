@@ -55,6 +55,7 @@ import java.util.stream.Stream;
 /// Nothing in the directories expires as they age. Records and offsets are retained forever, and
 /// transaction timeouts restart with the node. Transactional ids survive because a node that was
 /// down for more than an hour expires none during its first hour.
+@Tag("long")
 class DataDirectoryIT {
 
     private static final Path ARCHIVES = Path.of("src/test/resources/data-directories");
@@ -79,7 +80,6 @@ class DataDirectoryIT {
 
     @ParameterizedTest
     @MethodSource("earlierArchives")
-    @Tag("long")
     void readsDirectoryOfEveryEarlierFeatureLevel(DataDirectoryArchive archive) throws IOException {
         assertReadable(archive);
     }
@@ -97,7 +97,6 @@ class DataDirectoryIT {
     /// Commit e984165e wrote this directory with its command-line tool, because it has neither
     /// Kafka's protocol, transactions nor users. Its node was restarted once, and then killed.
     @Test
-    @Tag("long")
     void readsDirectoryOfFeatureLevel1() throws IOException {
         try (var node = new SecureNodeProcess(directory, WeirBinary.FILE)) {
             new DataDirectoryArchive(ARCHIVES, 1).unpack(node.process().dataDir());
@@ -124,7 +123,6 @@ class DataDirectoryIT {
 
     /// Keeps the writer working for the next feature level.
     @Test
-    @Tag("long")
     void readsDirectoryOfCurrentBinary(@TempDir Path home) throws Exception {
         assertReadable(DataDirectoryWriter.write(WeirBinary.FILE, home, home));
     }

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 /// Tests that `weir consume` returns what `weir produce` wrote, with various options, against a
 /// real node.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("long")
 class TextRoundTripIT {
 
     private static final int LINES = 60_000;

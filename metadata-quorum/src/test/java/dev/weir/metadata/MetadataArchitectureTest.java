@@ -8,6 +8,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.ArrayList;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.UUID;
 
 /// Enforces the dependency rules of the metadata module and its packages with ArchUnit.
+@Tag("long")
 class MetadataArchitectureTest {
 
     private static final String ROOT = "dev.weir.metadata";

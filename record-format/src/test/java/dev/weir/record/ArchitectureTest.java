@@ -8,9 +8,11 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Enforces the dependency rules of the record format module with ArchUnit.
+@Tag("long")
 class ArchitectureTest {
 
     private static final JavaClasses CLASSES =

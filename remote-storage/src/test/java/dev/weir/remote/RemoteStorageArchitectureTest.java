@@ -9,10 +9,12 @@ import com.tngtech.archunit.core.importer.ImportOption;
 
 import dev.weir.remote.store.ObjectStore;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.Random;
 
+@Tag("long")
 class RemoteStorageArchitectureTest {
 
     private static final JavaClasses CLASSES =

@@ -10,11 +10,13 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.Set;
 
 /// Enforces the dependency rules of the replica engine and its packages with ArchUnit.
+@Tag("long")
 class ArchitectureTest {
 
     private static final JavaClasses CLASSES =

@@ -12,11 +12,13 @@ import com.tngtech.archunit.core.importer.ImportOption;
 
 import dev.weir.common.StableConstants;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
 /// Enforces the dependency rules of the schema formats with ArchUnit.
+@Tag("long")
 class ArchitectureTest {
 
     private static final JavaClasses CLASSES =

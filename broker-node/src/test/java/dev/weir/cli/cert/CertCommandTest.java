@@ -42,6 +42,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Tests `weir cluster init` and `weir cert`, which need no node.
+@Tag("long")
 class CertCommandTest {
     @TempDir Path root;
 
@@ -97,7 +98,6 @@ class CertCommandTest {
     }
 
     @Test
-    @Tag("long")
     void addedNodesAndUsersAreRenewedWithTheOthers() throws Exception {
         weir("cluster", "init", "--hosts", "127.0.0.1", "--out", root, "--valid-for", "1s");
         weir("cluster", "init", "--add-host", "127.0.0.1", "--out", root);
@@ -131,7 +131,6 @@ class CertCommandTest {
     }
 
     @Test
-    @Tag("long")
     void renewalKeepsEachPeriodAndSkipsExpiredUsers() {
         weir("cluster", "init", "--hosts", "127.0.0.1", "--out", root, "--valid-for", "90d");
         weir("cert", "user", "gone", "--superuser", "--valid-for", "1s", "--dir", root);
@@ -159,7 +158,6 @@ class CertCommandTest {
     }
 
     @Test
-    @Tag("long")
     void eachStepOfReplacingTheAuthorityWorksWithThePreviousOne() throws Exception {
         weir("cluster", "init", "--hosts", "7=127.0.0.1", "--out", root, "--certificates-only");
         assertThat(root.resolve("node-7/weir.properties")).doesNotExist();
@@ -207,7 +205,6 @@ class CertCommandTest {
     }
 
     @Test
-    @Tag("long")
     void initSpreadsTheVotersOverTheRacks() {
         var hosts = "10.0.0.1,10.0.0.2,10.0.0.3,10.0.0.4";
         assertThat(weir("cluster", "init", "--hosts", hosts, "--racks", "a,b", "--out", root))

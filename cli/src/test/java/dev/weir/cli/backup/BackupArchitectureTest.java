@@ -9,11 +9,13 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
 /// Enforces that only [BackupPruner] decides what is deleted from a backup.
+@Tag("long")
 class BackupArchitectureTest {
     private static final JavaClasses CLASSES =
             new ClassFileImporter()

@@ -32,6 +32,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
+@Tag("long")
 class CompactionBacklogTest {
 
     private static final String METRIC = "weir_compaction_backlog_bytes ";
@@ -57,7 +58,6 @@ class CompactionBacklogTest {
     }
 
     @Test
-    @Tag("long")
     void stalledCompactionIsAHealthFindingUntilTheCorruptionIsGone(@TempDir Path directory)
             throws Exception {
         var skippedNs = new AtomicLong();
@@ -99,7 +99,6 @@ class CompactionBacklogTest {
     }
 
     @Test
-    @Tag("long")
     void batchThatKeepsDeletedKeysIsAHealthFindingUntilItsKeysAreWrittenAgain(
             @TempDir Path directory) throws IOException {
         var settings = Map.of("log.retention.check.interval.ms", "100");

@@ -22,6 +22,7 @@ import dev.weir.client.WeirClient;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,6 +41,7 @@ import java.util.stream.IntStream;
 /// ends once its consumer group has consumed all records that existed when the stream started. Each
 /// test uses the same name for its topic and its group.
 @Timeout(60)
+@Tag("long")
 class ConsumeUntilEndTest {
 
     private static TestCluster cluster;

@@ -51,6 +51,7 @@ import java.util.concurrent.TimeUnit;
 
 /// Tests the responses that gRPC clients get from a node whose simulated disk fails, hangs or
 /// corrupts data.
+@Tag("long")
 class FailingDiskTest {
 
     private static final long TIMEOUT_SECONDS = 20;
@@ -109,7 +110,6 @@ class FailingDiskTest {
     }
 
     @Test
-    @Tag("long")
     void onlyReplicaThatLostSegmentIsSalvagedInsteadOfElectedUncleanly() {
         try (var node = TestCluster.singleNodeOn(disk, directory)) {
             var topic = new TestApiClient(node.channel()).createTopic("lost", 1);
@@ -171,7 +171,6 @@ class FailingDiskTest {
     }
 
     @Test
-    @Tag("long")
     void reportsUnknownOutcomeBeforeCallerDeadline() throws Exception {
         try (var node = TestCluster.singleNodeOn(disk, directory)) {
             var client = new TestApiClient(node.channel());
@@ -222,7 +221,6 @@ class FailingDiskTest {
     }
 
     @Test
-    @Tag("long")
     void partitionHasNoLeaderWhileLogIsOpening() throws Exception {
         try (var node = TestCluster.singleNodeOn(disk, directory)) {
             var client = new TestApiClient(node.channel());

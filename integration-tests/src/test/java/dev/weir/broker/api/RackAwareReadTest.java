@@ -26,6 +26,7 @@ import dev.weir.client.WeirClient;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -39,6 +40,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /// Tests reading from a follower in the reader's rack, on three nodes in three racks.
+@Tag("long")
 class RackAwareReadTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(20);

@@ -29,6 +29,7 @@ import dev.weir.broker.TestNode;
 import io.grpc.StatusRuntimeException;
 
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.ArrayList;
@@ -41,6 +42,7 @@ import java.util.stream.LongStream;
 
 /// Tests the `Search` call, which scans a partition in either direction, and `Read` with a filter.
 /// They must return every match exactly once and in order.
+@Tag("long")
 class SearchApiTest {
 
     private static final int RECORDS = 5_000;

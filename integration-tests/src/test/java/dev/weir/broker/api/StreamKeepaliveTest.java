@@ -57,6 +57,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /// Tests the keepalive messages of the public gRPC streams, on a node with a very short interval.
+@Tag("long")
 class StreamKeepaliveTest {
 
     private static final String INTERVAL = "grpc.stream.keepalive.ms";
@@ -214,7 +215,6 @@ class StreamKeepaliveTest {
 
     /// The client sends no pings, which has the same effect as a proxy that answers them.
     @Test
-    @Tag("long")
     void javaClientReopensStreamWhoseKeepalivesStop(@TempDir Path directory) {
         // The long session timeout keeps the node from closing the connection first.
         var settings = Map.of(INTERVAL, "10", "group.session.timeout.ms", "120000");
@@ -241,7 +241,6 @@ class StreamKeepaliveTest {
     }
 
     @Test
-    @Tag("long")
     void keepalivesDoNotPostponeTheIdleTimeout(@TempDir Path directory) {
         try (var own =
                 TestCluster.singleNode(
@@ -255,7 +254,6 @@ class StreamKeepaliveTest {
     }
 
     @Test
-    @Tag("long")
     void intervalOfZeroDisablesKeepalives(@TempDir Path directory) {
         try (var own = TestCluster.singleNode(directory, Map.of(INTERVAL, "0"))) {
             var stream = open(requesting(own.channel()), GroupServiceGrpc.getConsumeMethod());

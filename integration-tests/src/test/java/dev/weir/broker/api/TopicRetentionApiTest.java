@@ -23,6 +23,7 @@ import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.foundation.error.ErrorReason;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 
 /// Tests retention and compaction through the gRPC API of a single node.
+@Tag("long")
 class TopicRetentionApiTest {
 
     private static final int KEYS = 3;

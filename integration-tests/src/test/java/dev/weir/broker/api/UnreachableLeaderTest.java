@@ -49,6 +49,7 @@ import dev.weir.time.Clock;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -64,6 +65,7 @@ import java.util.function.Function;
 
 /// Tests the explain service of a node that has no controller and cannot reach the leader named in
 /// its metadata.
+@Tag("long")
 class UnreachableLeaderTest {
 
     private static final int SELF = 1;

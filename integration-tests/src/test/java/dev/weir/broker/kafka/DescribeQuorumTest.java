@@ -20,6 +20,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,6 +33,7 @@ import java.util.stream.Stream;
 /// Tests `DescribeQuorum` on three voters and one observer. The tests are ordered, because the
 /// later ones stop nodes.
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("long")
 class DescribeQuorumTest {
 
     private static final int OBSERVER = 4;

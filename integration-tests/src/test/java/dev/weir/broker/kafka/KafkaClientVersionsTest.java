@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.SharedCluster;
 import dev.weir.broker.TestNode;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.Logger;
@@ -21,6 +22,7 @@ import java.util.function.UnaryOperator;
 ///
 /// The build downloads two versions: 2.1.1, the oldest that Kafka 4 supports, and 3.7.2, which
 /// fails on responses that both older and newer clients accept.
+@Tag("long")
 class KafkaClientVersionsTest {
 
     @SharedCluster private static TestNode node;

@@ -65,6 +65,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// Tests Kafka clients that can reach only one of three nodes, through a forwarded port.
+@Tag("long")
 class KafkaGatewayTest {
 
     private static final String CLIENT_HOST = "127.0.0.2";
@@ -369,7 +370,6 @@ class KafkaGatewayTest {
     }
 
     @Test
-    @Tag("long")
     void describedMembersHaveTheClientsOwnIdAndHost() throws Exception {
         var names = IntStream.range(0, 8).mapToObj(n -> "described-" + n).toList();
         awaitCoordinators(names);
@@ -419,7 +419,6 @@ class KafkaGatewayTest {
     }
 
     @Test
-    @Tag("long")
     void batchesWithAcksZeroAreStoredAfterTheClientDisconnects() throws IOException {
         var request = createTopic("unacknowledged", 0);
 
@@ -431,7 +430,6 @@ class KafkaGatewayTest {
     }
 
     @Test
-    @Tag("long")
     void errorsOfLeadersNameNoOtherBroker() throws Exception {
         var partition = new TopicPartition("hinted", 0);
         var request = RecordRequestFactory.fetch("", 0, 0);

@@ -43,6 +43,7 @@ import java.util.Map;
 /// partially sent requests. The node is configured with very little request memory, so that the
 /// tests can fill it.
 @Timeout(90)
+@Tag("long")
 class RequestMemoryIsolationTest {
 
     private static final String TOPIC = "orders";
@@ -131,7 +132,6 @@ class RequestMemoryIsolationTest {
         assertThat(connections).allMatch(producer -> producer.receive().correlationId() == 7);
     }
 
-    @Tag("long")
     @Test
     void stalledRequestLosesItsPlaceToAnotherOwnersLargeRequest() {
         int sizeBytes = 30 << 20;

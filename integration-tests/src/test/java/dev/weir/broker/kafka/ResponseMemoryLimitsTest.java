@@ -51,6 +51,7 @@ import java.util.stream.IntStream;
 /// Tests a node with clients whose requests or responses need more memory than is available. The
 /// node is configured to use at most 1/300 of the heap for one response.
 @Timeout(60)
+@Tag("long")
 class ResponseMemoryLimitsTest {
 
     private static final String TOPIC = "orders";
@@ -139,7 +140,6 @@ class ResponseMemoryLimitsTest {
     }
 
     @Test
-    @Tag("long")
     @Timeout(180) // The number of requests grows with the heap.
     void releasesTheMemoryOfResponsesThatWereSent() {
         // Together, the responses are twice as large as the limit.
@@ -153,7 +153,6 @@ class ResponseMemoryLimitsTest {
     }
 
     @Test
-    @Tag("long")
     void reclaimsMemoryFromGrpcClientThatDoesNotRead() {
         var request = DescribeGroupRequest.newBuilder().setGroup(GROUP).build();
         var reader = GroupServiceGrpc.newBlockingStub(node.channel());

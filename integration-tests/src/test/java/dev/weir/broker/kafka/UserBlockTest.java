@@ -55,6 +55,7 @@ import java.util.regex.Pattern;
 /// Tests that an operator can see the connections and memory of a user on three nodes, and can
 /// block the user regardless of the authentication method.
 @Timeout(120)
+@Tag("long")
 class UserBlockTest {
 
     private static final int NODES = 3;
@@ -228,7 +229,6 @@ class UserBlockTest {
     }
 
     @Test
-    @Tag("long")
     void blockRefusesScramAndEndsConsoleSession() throws Exception {
         fixture.createUser("carol");
         var login = "{\"user\":\"carol\",\"password\":\"%s\"}".formatted(PASSWORD);
@@ -268,7 +268,6 @@ class UserBlockTest {
     }
 
     @Test
-    @Tag("long")
     void blockDoesNotApplyToSuperUserOrCaller() {
         var superUser = whoAmI(fixture.cluster().channel(1));
         var dave = fixture.certificate("dave", VALIDITY);
@@ -284,7 +283,6 @@ class UserBlockTest {
     }
 
     @Test
-    @Tag("long")
     void commandsNameTheOwnerOfMemoryAndBoundTheConnections() throws Exception {
         fixture.createTopic("orders", 1);
         var erin = fixture.certificate("erin", VALIDITY);

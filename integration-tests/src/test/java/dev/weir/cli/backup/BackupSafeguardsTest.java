@@ -41,6 +41,7 @@ import java.util.concurrent.atomic.AtomicReference;
 /// Tests that `weir backup` with default options keeps the last copy of records, and reports
 /// success only for complete work. Each test uses its own topics.
 @Timeout(120)
+@Tag("long")
 class BackupSafeguardsTest {
     @TempDir private static Path nodes;
     private static TestNode node;
@@ -161,7 +162,6 @@ class BackupSafeguardsTest {
     }
 
     @Test
-    @Tag("long")
     void recordsThatAShortenedRetentionRemovedAreRestoredInPlace() {
         run("topic create shortened --partitions 1");
         fillWithAge("shortened", 20, Duration.ofDays(2));
@@ -185,7 +185,6 @@ class BackupSafeguardsTest {
 
     /// Covers https://github.com/itadventurer/kafka-backup/issues/43.
     @Test
-    @Tag("long")
     void backupDropsRecordsThatExpireUnderAnUnchangedRetention() {
         run("topic create aging --partitions 1 --config retention.ms=1d");
         fillWithAge("aging", 20, Duration.ofDays(1).minusSeconds(3));
@@ -199,7 +198,6 @@ class BackupSafeguardsTest {
     }
 
     @Test
-    @Tag("long")
     void topicThatIsPurgedBetweenAllRunsFillsFewFilesAndReportsItsGaps() {
         run("topic create purged --partitions 1");
         for (int i = 0; i < 5; i++) {
@@ -308,7 +306,6 @@ class BackupSafeguardsTest {
     }
 
     @Test
-    @Tag("long")
     void hiddenTopicMakesTheBackupIncompleteUnlessItIsLeftOutOnPurpose() {
         try (var source = TestCluster.singleNode(nodes.resolve("hiding"))) {
             run(source, "topic create open").succeeded();
@@ -333,7 +330,6 @@ class BackupSafeguardsTest {
     }
 
     @Test
-    @Tag("long")
     void restoreBringsBackARevokedGrantOnlyOnRequest() {
         try (var source = TestCluster.singleNode(nodes.resolve("revoking"))) {
             for (var line :
@@ -356,7 +352,6 @@ class BackupSafeguardsTest {
     }
 
     @Test
-    @Tag("long")
     void restoreAddsDenialsBeforeTheRecordsUnlessTheyWouldStopIt() {
         try (var source = TestCluster.singleNode(nodes.resolve("denying"));
                 var target = TestCluster.singleNode(nodes.resolve("denied"))) {

@@ -58,7 +58,8 @@ class QueueHealthTest {
             weir(cluster, 1, "queue give-up mail jobs 0 0").succeeded();
 
             for (int id = 1; id <= 3; id++) {
-                awaitOutput(cluster, id, "cluster health", "discarded records: 1 in total, of jobs-0");
+                awaitOutput(
+                        cluster, id, "cluster health", "discarded records: 1 in total, of jobs-0");
             }
             assertThat(weir(cluster, 1, "cluster health").out()).contains("2, first offset 1");
         }

@@ -57,6 +57,7 @@ import javax.management.ObjectName;
 /// Tests [KafkaMigration] between two Weir nodes. The source node stands in for a Kafka cluster and
 /// is read over the Kafka protocol.
 @Timeout(60)
+@Tag("long")
 class KafkaMigrationTest {
 
     @TempDir private static Path sourceDirectory;
@@ -528,7 +529,6 @@ class KafkaMigrationTest {
     }
 
     @Test
-    @Tag("long")
     @SuppressWarnings("removal") // the constructor spares the test a consumer
     void groupWithOpenTransactionIsMissing() {
         var partition = copiedPartition("pending", "a=1", "b=1");

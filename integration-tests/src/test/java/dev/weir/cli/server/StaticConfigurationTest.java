@@ -38,6 +38,7 @@ import java.util.stream.IntStream;
 
 /// Tests clusters that form from the nodes' configuration alone, without an operator formatting
 /// their storage first. See `docs/guides/static-configuration.md`.
+@Tag("long")
 class StaticConfigurationTest {
     private ClusterOperator operator;
     private TestCluster cluster;
@@ -80,7 +81,6 @@ class StaticConfigurationTest {
     }
 
     @Test
-    @Tag("long")
     void twoEmptyNodesDoNotFormASecondClusterAndRejoinAfterQuorumRecovery() throws IOException {
         startWithTopic(3, 3);
         operator.loseDisk(1);
@@ -103,7 +103,6 @@ class StaticConfigurationTest {
     }
 
     @Test
-    @Tag("long")
     void restartsWithAMajorityAndTakesBackAVolumeThatWasNotMounted() throws IOException {
         startWithTopic(3, 3);
         cluster.stopAll();
@@ -123,7 +122,6 @@ class StaticConfigurationTest {
     }
 
     @Test
-    @Tag("long")
     void addedNodeIsAnObserverAndPreventsASecondCluster() throws IOException {
         startWithTopic(1, 2);
         operator.awaitVoters(1);
@@ -136,7 +134,6 @@ class StaticConfigurationTest {
     }
 
     @Test
-    @Tag("long")
     void healthGivesANoticeUntilAnAddedNodeIsListed() {
         operator.configureStatically(1, 2);
         var address = operator.get(2, "internal.listen.address");
@@ -164,7 +161,6 @@ class StaticConfigurationTest {
     }
 
     @Test
-    @Tag("long")
     void corruptMetadataFileFailsWithCode78AndTheRemedyRestoresTheVoter() throws IOException {
         startWithTopic(3, 3);
         cluster.stop(1);
@@ -225,7 +221,6 @@ class StaticConfigurationTest {
     }
 
     @Test
-    @Tag("long")
     void firstNodeOfAGrownClusterDoesNotElectItselfAfterItsHistoryIsDiscarded() {
         operator.configureStatically(1, 3);
         cluster.start(1, 2, 3);
@@ -253,7 +248,6 @@ class StaticConfigurationTest {
     }
 
     @Test
-    @Tag("long")
     void grownClusterIsNotReadyWithOneVoterAndNeitherAreItsObserversWithoutIt() {
         operator.configureStatically(1, 3);
         cluster.start(1, 2, 3);

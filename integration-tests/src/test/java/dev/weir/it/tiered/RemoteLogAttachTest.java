@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.UUID;
 
 /// Restores a remote log that has a high leader epoch, and ends inside an aborted transaction.
+@Tag("long")
 class RemoteLogAttachTest {
     private static final int EPOCH = 500;
 

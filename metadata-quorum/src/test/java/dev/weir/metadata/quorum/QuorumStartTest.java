@@ -11,6 +11,7 @@ import dev.weir.metadata.identity.DirectoryIdentity;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -31,6 +32,7 @@ import java.util.stream.IntStream;
 /// Checks that the quorum fails to start, with a one-line error, on an unusable directory or a port
 /// in use.
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("long")
 class QuorumStartTest {
 
     @TempDir private Path temporary;

@@ -27,6 +27,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// Tests that the voters of the metadata quorum react to failures, such as the exit of the leader,
 /// without waiting for a timeout in Ratis, the Raft library. The election timeout is an hour, so no
 /// timer starts an election or sends a heartbeat during a test. Node 1 is the first leader.
+@Tag("long")
 class QuorumWithoutTimersTest {
 
     private static final QuorumConfig.Tuning TUNING =
@@ -65,7 +66,6 @@ class QuorumWithoutTimersTest {
     }
 
     @Test
-    @Tag("long")
     void followerIsElectedWhenTheLeaderHasExited() {
         start(3);
         voter(1).disableLeadershipTransfer();
@@ -82,7 +82,6 @@ class QuorumWithoutTimersTest {
     }
 
     @Test
-    @Tag("long")
     void stalledLeaderHandsOverToAFollower() {
         start(2);
         var leader = voter(1);
@@ -95,7 +94,6 @@ class QuorumWithoutTimersTest {
     }
 
     @Test
-    @Tag("long")
     void leaderStaysWhileItWaitsForASlowFollower() {
         start(2);
         var leader = voter(1);
@@ -116,7 +114,6 @@ class QuorumWithoutTimersTest {
 
     /// By default, Ratis abandons a request after 3 s.
     @Test
-    @Tag("long")
     void candidateWaitsForSlowVote() {
         start(2);
         hooks.on(
@@ -132,7 +129,6 @@ class QuorumWithoutTimersTest {
     }
 
     @Test
-    @Tag("long")
     void leaderWhoseFirstEntryIsNotAcknowledgedHandsOverToTheFollowerThatHasIt() {
         start(2);
         long term = voter(1).status().term();

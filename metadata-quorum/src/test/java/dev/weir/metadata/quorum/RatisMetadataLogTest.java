@@ -32,6 +32,7 @@ import org.apache.ratis.util.StringUtils;
 import org.apache.ratis.util.TimeDuration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -70,6 +71,7 @@ import javax.net.ssl.SSLSession;
 
 /// Tests [RatisMetadataLog] as a single voter, with a [RecordingLogListener] as its state machine.
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("long")
 class RatisMetadataLogTest {
 
     private static final int NODE = 7;

@@ -34,6 +34,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 
 /// Tests adding and removing voters while the quorum is running.
+@Tag("long")
 class VoterChangeTest {
 
     private static final QuorumConfig.Tuning TUNING =
@@ -56,7 +57,6 @@ class VoterChangeTest {
     }
 
     @Test
-    @Tag("long")
     void replacesAVoterWhoseDiskIsLost() throws IOException {
         cluster.startAll(3);
         for (var i = 1; i <= 60; i++) {
@@ -85,7 +85,6 @@ class VoterChangeTest {
     }
 
     @Test
-    @Tag("long")
     void addsVoterThatIsSlowToInstallItsSnapshot() {
         cluster.startAll(1);
         for (var i = 1; i <= 30; i++) {
@@ -104,7 +103,6 @@ class VoterChangeTest {
     }
 
     @Test
-    @Tag("long")
     void followerInstallsSnapshotWhileItsLogWritesArePending() {
         cluster.startAll(3);
         cluster.alter("0");
@@ -178,7 +176,6 @@ class VoterChangeTest {
     }
 
     @Test
-    @Tag("long")
     void rejectsRemovalThatLeavesNoLiveMajority() {
         cluster.startAll(3);
         var leaderId = cluster.leader().quorum().identity().nodeId();
@@ -235,7 +232,6 @@ class VoterChangeTest {
     }
 
     @Test
-    @Tag("long")
     void rejectsUnreachableVoterAndDuplicateAddress() {
         cluster.startAll(3);
         var unreachable =

@@ -39,6 +39,7 @@ import java.util.function.Consumer;
 
 /// Tests how replication streams are opened, rejected, timed out and replaced, with peers on
 /// loopback.
+@Tag("long")
 class ReplicationLinkLifecycleTest {
 
     private static final int LEADER = 1;
@@ -68,14 +69,12 @@ class ReplicationLinkLifecycleTest {
     }
 
     @Test
-    @Tag("long")
     void endsSilentStreamToPeerThatIsNeverFenced() throws Exception {
         followUnresponsiveLeader(
                 false, follower -> await("the stream ends", () -> !follower.broken.isEmpty()));
     }
 
     @Test
-    @Tag("long")
     void overloadedNodeKeepsSilentStreamLonger() throws Exception {
         long startNs = System.nanoTime();
 

@@ -14,6 +14,7 @@ import dev.weir.testkit.TcpProxy;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -22,6 +23,7 @@ import java.util.Map;
 
 /// Tests a replication stream over a throttled connection, on which one frame takes longer to
 /// transfer than the stream's inactivity timeout.
+@Tag("long")
 class SlowReplicationStreamTest {
 
     private static final int LEADER = 1;

@@ -7,22 +7,20 @@ import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaField;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
 
+import dev.weir.broker.MainClasses;
+
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
 /// Checks in the bytecode that every broker configuration key is read outside the configuration
 /// package.
+@Tag("long")
 class ConfigKeyUsageTest {
 
-    private static final JavaClasses WEIR =
-            new ClassFileImporter()
-                    .withImportOption(new ImportOption.DoNotIncludeTests())
-                    .withImportOption(location -> !location.contains("-tests.jar"))
-                    .importPackages("dev.weir.broker", "dev.weir.cli");
+    private static final JavaClasses WEIR = MainClasses.in("dev.weir.broker..");
 
     @Test
     void everyKeyIsUsedOutsideValidation() {

@@ -7,6 +7,7 @@ import static java.util.stream.Collectors.toSet;
 
 import dev.weir.broker.GeneratedDocChecker;
 
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -50,6 +51,8 @@ class ErrorsDocTest {
                             ErrorReason.INTERNAL_ERROR,
                             "requires a bug, and known bugs are fixed"));
 
+    private static List<String> testsUsingNode = List.of();
+
     static {
         UNREACHABLE_ON_ONE_NODE.put(
                 ErrorReason.REMOTE_STORAGE_UNAVAILABLE,
@@ -79,11 +82,11 @@ class ErrorsDocTest {
 
     @ParameterizedTest
     @EnumSource
-    void everyReasonReachableOnOneNodeHasTest(ErrorReason reason) throws IOException {
+    void everyReasonReachableOnOneNodeHasTest(ErrorReason reason) {
         var expected =
                 Pattern.compile("ErrorReason\\." + reason + "\\b|\"" + reason + "\"").asPredicate();
 
-        assertThat(testsUsingNode().stream().anyMatch(expected))
+        assertThat(testsUsingNode.stream().anyMatch(expected))
                 .as("a test that runs a node and expects %s", reason)
                 .isEqualTo(!UNREACHABLE_ON_ONE_NODE.containsKey(reason));
     }
@@ -121,14 +124,16 @@ class ErrorsDocTest {
         return Pattern.compile(regex).matcher(text).results().map(found -> found.group(1));
     }
 
-    private static List<String> testsUsingNode() throws IOException {
+    @BeforeAll
+    static void readTestsUsingNode() throws IOException {
         var usesSingleNode =
                 Pattern.compile("TestCluster\\s*\\.singleNode|@SharedCluster[\\w ]* TestNode ");
         try (var files = Files.walk(Path.of("..", "integration-tests", "src", "test", "java"))) {
-            return files.filter(file -> file.toString().endsWith("Test.java"))
-                    .map(ErrorsDocTest::text)
-                    .filter(usesSingleNode.asPredicate())
-                    .toList();
+            testsUsingNode =
+                    files.filter(file -> file.toString().endsWith("Test.java"))
+                            .map(ErrorsDocTest::text)
+                            .filter(usesSingleNode.asPredicate())
+                            .toList();
         }
     }
 

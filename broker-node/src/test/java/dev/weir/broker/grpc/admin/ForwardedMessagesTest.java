@@ -83,6 +83,7 @@ import io.grpc.MethodDescriptor;
 import org.assertj.core.api.SoftAssertions;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -108,6 +109,7 @@ import java.util.function.Supplier;
 /// test fails if a field is added to a message but not to its codec.
 ///
 /// The test is in this module because the gRPC adapters have some of the encoders.
+@Tag("long")
 class ForwardedMessagesTest {
 
     private static final RequestContext CALLER = TestCallers.ANONYMOUS;

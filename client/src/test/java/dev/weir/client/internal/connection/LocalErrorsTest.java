@@ -14,6 +14,7 @@ import io.grpc.ManagedChannelBuilder;
 import io.grpc.Metadata;
 import io.grpc.Status;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,6 +31,7 @@ import java.util.stream.Stream;
 
 /// Tests that errors on the client's side name their cause, and are not attributed to a node.
 @Timeout(60)
+@Tag("long")
 class LocalErrorsTest {
 
     @ParameterizedTest

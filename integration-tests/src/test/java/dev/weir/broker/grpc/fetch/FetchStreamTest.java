@@ -37,6 +37,7 @@ import java.util.stream.Stream;
 
 /// Tests subscriptions, flow control, limits and errors of the gRPC `Fetch` stream on a single
 /// node.
+@Tag("long")
 class FetchStreamTest {
 
     @TempDir private static Path directory;
@@ -214,7 +215,6 @@ class FetchStreamTest {
     }
 
     @Test
-    @Tag("long")
     void rejectsSubscriptionsAboveNodeLimitUntilOthersEnd() {
         var topic = client.createTopic("node-limit", 1);
         var large = subscribe(1, topic, earliest()).toBuilder();

@@ -17,6 +17,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.common.limits.ResourceOwner;
 
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -32,6 +33,7 @@ import java.util.stream.IntStream;
 
 /// Tests groups that have both classic members and members with server-side assignment. Each time a
 /// member acts, the test checks that no two members read the same partition.
+@Tag("long")
 class MixedGroupTest {
 
     private static final int PARTITIONS = 6;

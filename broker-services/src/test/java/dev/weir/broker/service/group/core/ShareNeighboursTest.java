@@ -25,6 +25,7 @@ import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.replica.core.replication.LogTail;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -40,6 +41,7 @@ import java.util.stream.LongStream;
 
 /// Tests that the queues of one owner in one partition of `__consumer_offsets` do not starve each
 /// other. A rate is the number of records in a fixed number of polls.
+@Tag("long")
 class ShareNeighboursTest {
 
     /// The limits for groups with the heap of `weir dev`, and with the default heap.

@@ -68,6 +68,7 @@ import java.util.stream.Stream;
 ///
 /// At the same three nodes, the test also uses ACLs to check that each API needs the permissions
 /// listed in [Requirements].
+@Tag("long")
 class AuthorizationTableTest {
 
     private static final List<Integer> NODES = List.of(1, 2, 3);
@@ -133,7 +134,6 @@ class AuthorizationTableTest {
     }
 
     @TestFactory
-    @Tag("long")
     Stream<DynamicTest> requiredPermissionsAreSufficientAndNecessary() {
         return Requirements.all().stream()
                 .map(each -> dynamicTest(each.api() + " " + each.variant(), () -> check(each)));
