@@ -109,7 +109,7 @@ class LargeRecordTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("services")
     void producesRecordOfAlmost32MibThroughFollower() {
         var value = random((32 << 20) - 100);
 
@@ -167,7 +167,7 @@ class LargeRecordTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("services")
     void keepsFollowersInSyncDuringTransferLongerThanLagTime() {
         produce(client, new byte[1]);
         awaitFullIsr();
@@ -179,7 +179,7 @@ class LargeRecordTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("services")
     void followerCatchesUpWithLargeRecordOnSlowLink() {
         int follower = follower();
         cluster.stop(follower);

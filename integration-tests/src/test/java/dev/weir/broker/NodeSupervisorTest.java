@@ -41,7 +41,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /// Tests that a node automatically resumes using a data directory that had run out of space (ADR
 /// 0047).
-@Tag("long")
+@Tag("commands")
 class NodeSupervisorTest {
 
     private static final String TOPIC = "orders";

@@ -46,7 +46,7 @@ import java.util.stream.IntStream;
 
 /// Tests the schema registry's service on three nodes. A user may use the topics and subjects that
 /// contain its name.
-@Tag("long")
+@Tag("services")
 class SchemaServiceTest {
     private static TestCluster cluster;
 

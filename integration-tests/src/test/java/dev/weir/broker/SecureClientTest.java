@@ -63,7 +63,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// Tests the Java client against a node with `tls.dir`: logins, renewed credentials, and failures.
-@Tag("long")
+@Tag("services")
 @Timeout(60)
 class SecureClientTest {
     private static final TestCertificates AUTHORITY = new TestCertificates();

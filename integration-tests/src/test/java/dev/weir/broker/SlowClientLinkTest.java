@@ -47,7 +47,7 @@ import java.util.function.Function;
 
 /// Tests the Java client over a throttled link on which one record takes several seconds. The
 /// client's liveness probes and any new connections are queued behind that record.
-@Tag("long")
+@Tag("services")
 class SlowClientLinkTest {
 
     private static final int RECORD_BYTES = 500_000;

@@ -24,7 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
 /// Blocks the event loops of the controller's node while its Raft threads keep running.
-@Tag("long")
+@Tag("services")
 class StalledEventLoopsTest {
 
     @Test

@@ -26,7 +26,7 @@ import java.util.Set;
 import java.util.stream.LongStream;
 
 /// Tests `weir cluster audit` against three nodes.
-@Tag("long")
+@Tag("commands")
 class AuditCommandTest {
     @TempDir Path directory;
 

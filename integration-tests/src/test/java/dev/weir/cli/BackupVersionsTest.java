@@ -27,7 +27,7 @@ import java.util.List;
 /// were written by a binary that chose the lowest version for their content.
 ///
 /// Each backup has the topic `orders` with a group's offset, and what its version has added.
-@Tag("long")
+@Tag("commands")
 class BackupVersionsTest {
 
     private static final Path ARCHIVE = Path.of("src/test/resources/backups.zip");

@@ -26,7 +26,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 
 /// Tests the procedures of docs/guides/disaster-recovery.md with the documented commands.
-@Tag("long")
+@Tag("commands")
 class DisasterRecoveryGuideTest {
     private ClusterOperator operator;
     private TestCluster cluster;

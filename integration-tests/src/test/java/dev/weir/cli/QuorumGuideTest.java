@@ -37,7 +37,7 @@ import java.util.stream.Stream;
 
 /// Tests the procedures of docs/guides/quorum.md with the documented commands. Unless a procedure
 /// says otherwise, no configuration file is changed after a node's first start.
-@Tag("long")
+@Tag("commands")
 class QuorumGuideTest {
     private ClusterOperator operator;
     private TestCluster cluster;

@@ -27,7 +27,7 @@ import java.util.function.Supplier;
 /// Tests the commands that reassign partitions, on a cluster of three voters and one other broker.
 /// A reassignment to a stopped node stays unfinished, so the tests use such a reassignment to
 /// observe progress.
-@Tag("long")
+@Tag("commands")
 @Timeout(180)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ReassignmentCommandsTest {

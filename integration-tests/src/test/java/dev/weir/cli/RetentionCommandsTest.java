@@ -30,7 +30,7 @@ import java.util.stream.IntStream;
 
 /// Tests topic defaults and deletion previews on three nodes. Node 2's file has a retention of 1
 /// ms, and the other files keep records forever.
-@Tag("long")
+@Tag("commands")
 class RetentionCommandsTest {
 
     private static final long DAY_MS = TimeUnit.DAYS.toMillis(1);

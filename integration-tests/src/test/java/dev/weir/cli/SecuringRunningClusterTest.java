@@ -17,7 +17,7 @@ import java.util.function.IntConsumer;
 /// Tests that security can be enabled on a running cluster without losing or duplicating records.
 /// The test performs the rolling restarts in `docs/guides/securing-a-running-cluster.md` while gRPC
 /// and Kafka producers write.
-@Tag("long")
+@Tag("commands")
 class SecuringRunningClusterTest {
     @TempDir private Path directory;
 

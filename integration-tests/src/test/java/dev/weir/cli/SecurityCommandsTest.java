@@ -23,7 +23,7 @@ import java.util.Map;
 /// Tests `weir user`, `weir acl` and `weir quota`, and the backup of what these commands configure.
 /// It follows the procedures of `docs/guides/authorization.md`, against a node with `tls.dir`. Each
 /// test uses its own users.
-@Tag("long")
+@Tag("commands")
 @Timeout(120)
 class SecurityCommandsTest {
     private static final TestCertificates AUTHORITY = new TestCertificates();

@@ -45,7 +45,7 @@ import java.util.function.UnaryOperator;
 /// Tests `weir cluster upgrade`, which finalizes an upgrade by raising the cluster's feature level
 /// (like Kafka's `metadata.version`). To imitate a cluster that another Weir version created, the
 /// tests edit the node's metadata snapshot.
-@Tag("long")
+@Tag("commands")
 class UpgradeCommandTest {
     private static final int MIN_LEVEL = FeatureLevels.MIN_WEIR_VERSION_LEVEL;
     private static final int MAX_LEVEL = FeatureLevels.MAX_WEIR_VERSION_LEVEL;

@@ -55,7 +55,7 @@ import java.util.stream.Stream;
 /// Nothing in the directories expires as they age. Records and offsets are retained forever, and
 /// transaction timeouts restart with the node. Transactional ids survive because a node that was
 /// down for more than an hour expires none during its first hour.
-@Tag("long")
+@Tag("commands")
 class DataDirectoryIT {
 
     private static final Path ARCHIVES = Path.of("src/test/resources/data-directories");

@@ -35,7 +35,7 @@ class DevClusterIT {
     private final String basePort = String.valueOf(FreePorts.consecutive(PORT_RANGE_SIZE));
 
     @Test
-    @Tag("long")
+    @Tag("commands")
     void devClusterSurvivesNodeFailureAndKeepsDataAcrossRestart() throws Exception {
         // Given a cluster with a topic of three replicas
         var dev = start();

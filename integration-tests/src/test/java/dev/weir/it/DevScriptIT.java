@@ -12,7 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /// Tests that `./weir-dev` compiles changed source files and runs the result without a Maven build.
-@Tag("long")
+@Tag("commands")
 class DevScriptIT {
 
     private static final Path SOURCES = Path.of("..").toAbsolutePath().normalize();

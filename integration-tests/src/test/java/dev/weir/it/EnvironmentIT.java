@@ -17,7 +17,7 @@ import java.nio.file.Path;
 import java.util.Map;
 
 /// Tests how `weir dev` and `weir server` apply and report the variables of a container.
-@Tag("long")
+@Tag("commands")
 class EnvironmentIT {
     @TempDir Path directory;
 

@@ -25,7 +25,7 @@ import java.util.Map;
 /// brokers and their command-line tools. `docs/internals/field-cases.md` lists these and further
 /// cases.
 @Timeout(180)
-@Tag("long")
+@Tag("commands")
 class FieldCasesIT {
 
     /// A default locale in which `%d` produces non-ASCII digits.

@@ -32,7 +32,7 @@ import java.util.stream.Stream;
 
 /// Tests that a node with a 256 MB heap limits the number of consumer groups instead of running out
 /// of memory, and can restart with the groups that it accepted.
-@Tag("long")
+@Tag("services")
 class GroupMemoryIT {
 
     private static final String TOPIC = "orders";

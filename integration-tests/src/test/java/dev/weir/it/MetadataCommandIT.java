@@ -17,7 +17,7 @@ import java.nio.file.Path;
 import java.util.stream.StreamSupport;
 
 /// Tests `weir cluster metadata` with `--at` and `--watch` against a real node.
-@Tag("long")
+@Tag("commands")
 class MetadataCommandIT {
 
     @TempDir Path directory;

@@ -82,7 +82,7 @@ class MixedProtocolGroupIT {
     }
 
     @Test
-    @Tag("long")
+    @Tag("services")
     void membersOfAllProtocolsShareGroupAndSurviveLeaderFailure() throws Exception {
         cluster.createTopic(client, "mixed", PARTITIONS);
         var consumed = new ConsumedRecords();

@@ -29,7 +29,7 @@ class PlainJarsIT {
     @TempDir Path temporary;
 
     @Test
-    @Tag("long")
+    @Tag("commands")
     void devListensOnAllAddressesAndStopsWithUnreapedProcess() throws Exception {
         // The second sleep never waits for the first, which therefore stays a zombie.
         var shell = new ProcessBuilder("sh", "-c", "sleep 180 & echo $!; exec sleep 180").start();

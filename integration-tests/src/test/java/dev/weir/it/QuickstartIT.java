@@ -31,7 +31,7 @@ class QuickstartIT {
     }
 
     @Test
-    @Tag("long")
+    @Tag("commands")
     void runsWithBuiltInText() {
         CliRunner.run("quickstart").assertSucceeded();
     }

@@ -73,7 +73,7 @@ import javax.security.auth.login.AppConfigurationEntry;
 /// Tests that secrets do not leak. It uses a known password, token and key wherever they are
 /// accepted, with all nodes and commands logging at level `debug`. It then searches for these
 /// secrets in everything that the nodes and commands have printed or stored.
-@Tag("long")
+@Tag("commands")
 class SecretsIT {
     private static final String PASSWORD = "canary-password-4711";
     private static final String WRONG_PASSWORD = "canary-mistyped-0815";

@@ -17,7 +17,7 @@ import java.util.List;
 
 /// Tests that a node shuts down cleanly, even if its peers stop at the same time or its log output
 /// is blocked.
-@Tag("long")
+@Tag("commands")
 class ShutdownIT {
 
     @TempDir Path directory;

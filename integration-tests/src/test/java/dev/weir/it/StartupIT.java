@@ -24,7 +24,7 @@ import java.util.regex.Pattern;
 
 /// Tests how `weir dev`, `weir server` and `weir format` start and stop, and the errors that
 /// commands print for invalid configurations, directories and arguments.
-@Tag("long")
+@Tag("commands")
 class StartupIT {
 
     /// The warnings that a correctly configured node logs on a busy machine.

@@ -32,7 +32,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-@Tag("long")
+@Tag("services")
 class CompactionBacklogTest {
 
     private static final String METRIC = "weir_compaction_backlog_bytes ";

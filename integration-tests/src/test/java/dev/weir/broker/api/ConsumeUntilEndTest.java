@@ -41,7 +41,7 @@ import java.util.stream.IntStream;
 /// ends once its consumer group has consumed all records that existed when the stream started. Each
 /// test uses the same name for its topic and its group.
 @Timeout(60)
-@Tag("long")
+@Tag("services")
 class ConsumeUntilEndTest {
 
     private static TestCluster cluster;

@@ -43,7 +43,7 @@ import java.util.concurrent.CompletableFuture;
 /// Compares the records that generated filters select with the results that [FilterGenerator]
 /// expects. Each API gets 10,000 combinations of a filter and a record, through each of three nodes
 /// in turn. `ConsoleGeneratedFiltersIT` does the same for the console's export.
-@Tag("long")
+@Tag("services")
 class GeneratedFiltersTest {
 
     private static final String TOPIC = "generated";

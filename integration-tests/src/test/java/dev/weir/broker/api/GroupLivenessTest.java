@@ -40,7 +40,7 @@ import java.util.Set;
 
 /// Tests which silent or slow members a node removes from their groups. The gRPC library of a
 /// silent stub still answers pings, as a proxy does. Each group has a topic of the same name.
-@Tag("long")
+@Tag("services")
 @Timeout(90)
 class GroupLivenessTest {
 

@@ -51,7 +51,7 @@ import java.util.function.Supplier;
 /// Tests the partition reassignment API by following the steps in `docs/guides/scaling.md`. The
 /// cluster grows from three nodes to five and shrinks again. Each test continues with the cluster
 /// that the previous one leaves.
-@Tag("long")
+@Tag("services")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ReassignmentApiTest {
     private static final String TOPIC = "orders";

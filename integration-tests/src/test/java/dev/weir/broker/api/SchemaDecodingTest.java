@@ -63,7 +63,7 @@ import java.util.stream.IntStream;
 
 /// Tests that every way of reading decodes and filters records with schemas, through each of three
 /// nodes in turn.
-@Tag("long")
+@Tag("services")
 class SchemaDecodingTest {
 
     private static final String TOPIC = "decoding";

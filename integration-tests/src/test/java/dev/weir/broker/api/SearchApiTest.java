@@ -42,7 +42,7 @@ import java.util.stream.LongStream;
 
 /// Tests the `Search` call, which scans a partition in either direction, and `Read` with a filter.
 /// They must return every match exactly once and in order.
-@Tag("long")
+@Tag("services")
 class SearchApiTest {
 
     private static final int RECORDS = 5_000;

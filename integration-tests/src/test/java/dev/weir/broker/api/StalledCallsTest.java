@@ -53,7 +53,7 @@ import java.util.concurrent.TimeUnit;
 /// Tests that a node ends the gRPC calls whose client has stopped, although their connection is
 /// alive, and that it keeps those that are only slow. It runs alone, because other tests could
 /// delay its clients beyond the short timeouts.
-@Tag("long")
+@Tag("services")
 @Isolated
 @Timeout(20)
 class StalledCallsTest {

@@ -57,7 +57,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /// Tests the keepalive messages of the public gRPC streams, on a node with a very short interval.
-@Tag("long")
+@Tag("services")
 class StreamKeepaliveTest {
 
     private static final String INTERVAL = "grpc.stream.keepalive.ms";

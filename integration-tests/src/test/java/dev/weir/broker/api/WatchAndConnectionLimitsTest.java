@@ -74,7 +74,7 @@ class WatchAndConnectionLimitsTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("services")
     void endsWatchThatIsReadTooSlowly() {
         try (var node = TestCluster.singleNode(directory)) {
             var topic = new TestApiClient(node.channel()).createTopic("busy", 1);

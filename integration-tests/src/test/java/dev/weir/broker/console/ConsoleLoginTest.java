@@ -44,7 +44,7 @@ import java.util.stream.Stream;
 
 /// Tests logins, sessions and permissions in the web console, on a node that has TLS and
 /// authentication enabled (`tls.dir` is set).
-@Tag("long")
+@Tag("services")
 @Timeout(60)
 class ConsoleLoginTest {
 

@@ -84,7 +84,7 @@ import java.util.stream.Stream;
 
 /// Tests client quotas with real Kafka and gRPC clients. Node 1 leads all partitions. Node 2
 /// forwards the requests of both kinds of clients to node 1.
-@Tag("long")
+@Tag("services")
 @Timeout(60)
 class ClientQuotasTest {
 

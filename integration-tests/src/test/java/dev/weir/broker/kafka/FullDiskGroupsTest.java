@@ -116,7 +116,7 @@ class FullDiskGroupsTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("services")
     void largeRequestsAreAdmittedWhileTheReserveIsLow() throws Exception {
         start(1, 47 * MIB);
 
@@ -130,7 +130,7 @@ class FullDiskGroupsTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("services")
     void fullFollowerLeavesTheIsrAndKeepsCoordinatingItsOwnGroups() throws Exception {
         start(3, 38 * MIB);
         var own = groupLedBy(1);
@@ -147,7 +147,7 @@ class FullDiskGroupsTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("services")
     void ownerCannotFillTheFollowersOfACoordinatorThatHasSpace() throws Exception {
         start(3, 50 * MIB);
         var groups =
@@ -175,7 +175,7 @@ class FullDiskGroupsTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("services")
     void workersUseTheReserveAndLearnWhyTheyAreDelayed() throws Exception {
         startWithFreeSpace(1);
         var api = new TestApiClient(cluster.channel(1));

@@ -65,7 +65,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// Tests Kafka clients that can reach only one of three nodes, through a forwarded port.
-@Tag("long")
+@Tag("services")
 class KafkaGatewayTest {
 
     private static final String CLIENT_HOST = "127.0.0.2";

@@ -195,7 +195,7 @@ class KafkaMixedGroupsTest {
         assertThat(describe().type()).isEqualTo(GroupType.CLASSIC);
     }
 
-    @Tag("long")
+    @Tag("services")
     @ParameterizedTest
     @ValueSource(strings = {"eager", "cooperative", "static"})
     void rollingRestartsChangeTheProtocolAndChangeItBack(String variant) throws Exception {
@@ -213,7 +213,7 @@ class KafkaMixedGroupsTest {
         }
     }
 
-    @Tag("long")
+    @Tag("services")
     @Test
     void mixedGroupSurvivesTheLossOfItsCoordinator(@TempDir Path directory) throws Exception {
         try (var cluster = TestCluster.ofThree(directory)) {

@@ -43,7 +43,7 @@ import java.util.Map;
 /// partially sent requests. The node is configured with very little request memory, so that the
 /// tests can fill it.
 @Timeout(90)
-@Tag("long")
+@Tag("services")
 class RequestMemoryIsolationTest {
 
     private static final String TOPIC = "orders";

@@ -51,7 +51,7 @@ import java.util.stream.IntStream;
 /// Tests a node with clients whose requests or responses need more memory than is available. The
 /// node is configured to use at most 1/300 of the heap for one response.
 @Timeout(60)
-@Tag("long")
+@Tag("services")
 class ResponseMemoryLimitsTest {
 
     private static final String TOPIC = "orders";

@@ -137,7 +137,7 @@ class GeneratedSchemasTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("services")
     void importedVersionKeepsItsIdAndMeaningButCanEvolve() throws IOException {
         try (var own = TestCluster.singleNode(directory.resolve("node"));
                 var rest = RestClient.connect(own)) {
@@ -157,7 +157,7 @@ class GeneratedSchemasTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("services")
     void restoreAndImportKeepBothMeanings() throws IOException {
         try (var source = TestCluster.singleNode(directory.resolve("source"));
                 var rest = RestClient.connect(source)) {

@@ -120,7 +120,7 @@ class RestHttpTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("services")
     void incompleteBodiesOfOneAddressDoNotBlockAnother(@TempDir Path directory) throws IOException {
         var body = " ".repeat(500_000);
         var stalled = new ArrayList<RestClient>();
@@ -145,7 +145,7 @@ class RestHttpTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("services")
     void instancesThatStartAtOnceWaitForMemoryAndNeedNoRetry(@TempDir Path directory)
             throws IOException {
         var doc = "x".repeat(20_000);
@@ -172,7 +172,7 @@ class RestHttpTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("services")
     void deniedSubjectGets403AndIsolatedCoordinator503(@TempDir Path directory) throws IOException {
         var secret = new Authorizer.Resource.Topic("secret");
         var body = schema("AVRO", "'int'");

@@ -100,7 +100,7 @@ class SerializerRequestsTest {
 
     /// With `skip.known.types`, the serializer sends no reference for an import that it knows.
     @Test
-    @Tag("long")
+    @Tag("services")
     void protobufWithoutReferenceToKnownTypeFindsTheVersionWithIt() throws IOException {
         var path = "google/protobuf/empty.proto";
         var known = "syntax = 'proto3'; package google.protobuf; message Empty {}";
@@ -256,7 +256,7 @@ class SerializerRequestsTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("services")
     void oldestOfAThousandVersionsIsFound(@TempDir Path directory) throws IOException {
         try (var own = TestCluster.singleNode(directory)) {
             client.close();

@@ -53,7 +53,7 @@ import javax.net.ssl.SSLSocket;
 /// A request may get any response, or its connection may be closed. `-Dweir.work.verbose=true`
 /// prints the CPU time of each request, and `-Dweir.work.elements=N` sets the number of elements in
 /// the generated requests.
-@Tag("long")
+@Tag("services")
 @Isolated("measures the CPU time of all threads")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class RequestWorkTest {

@@ -93,7 +93,7 @@ import java.util.stream.IntStream;
 
 /// Tests `weir backup` and the procedures of `docs/guides/backup.md` between two single-node
 /// clusters. Each test uses its own topics.
-@Tag("long")
+@Tag("commands")
 @Timeout(120)
 class BackupCommandTest {
     @TempDir private static Path nodes;

@@ -34,7 +34,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /// Tests `weir backup` while the leaders of a cluster of three nodes change.
-@Tag("long")
+@Tag("commands")
 @Timeout(180)
 class BackupFailoverTest {
     @TempDir private static Path nodes;

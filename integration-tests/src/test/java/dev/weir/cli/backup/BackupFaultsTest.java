@@ -38,7 +38,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /// Tests `weir backup` while the cluster cannot serve all records, or has lost some.
-@Tag("long")
+@Tag("commands")
 @Timeout(120)
 class BackupFaultsTest {
     private static final TopicPartition INPUT = new TopicPartition("in", 0);

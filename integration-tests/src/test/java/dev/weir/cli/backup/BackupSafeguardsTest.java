@@ -41,7 +41,7 @@ import java.util.concurrent.atomic.AtomicReference;
 /// Tests that `weir backup` with default options keeps the last copy of records, and reports
 /// success only for complete work. Each test uses its own topics.
 @Timeout(120)
-@Tag("long")
+@Tag("commands")
 class BackupSafeguardsTest {
     @TempDir private static Path nodes;
     private static TestNode node;

@@ -66,7 +66,7 @@ class HealthCommandTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("commands")
     void allViewsFollowProblemsStoppedNodesAndALostMajority(@TempDir Path directory) {
         try (var cluster = TestCluster.ofThree(directory)) {
             cluster.createTopic("orders", 3);
@@ -117,7 +117,7 @@ class HealthCommandTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("commands")
     void nodeThatOthersCannotReachReportsItsOwnAddress(@TempDir Path directory) {
         try (var cluster = TestCluster.ofThree(directory)) {
             cluster.startObserver(4, Map.of("internal.advertised.address", "127.0.0.1:1"));

@@ -34,7 +34,7 @@ import java.util.Map;
 /// Tests CLI commands against a node that requires TLS. The commands connect with `--profile`,
 /// which names a directory of connection settings and credentials. Also tests the error messages
 /// for a missing or misconfigured profile.
-@Tag("long")
+@Tag("commands")
 @Timeout(25)
 class ProfileCommandsTest {
     private static final TestCertificates AUTHORITY = new TestCertificates();

@@ -57,7 +57,7 @@ import javax.management.ObjectName;
 /// Tests [KafkaMigration] between two Weir nodes. The source node stands in for a Kafka cluster and
 /// is read over the Kafka protocol.
 @Timeout(60)
-@Tag("long")
+@Tag("commands")
 class KafkaMigrationTest {
 
     @TempDir private static Path sourceDirectory;

@@ -91,7 +91,7 @@ class MigrateCommandTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("commands")
     void copiesOnlyTheNamedGroupsAndRequiresThem() {
         createTopic("named", new byte[] {'x'}, "app/a", "other");
 
@@ -149,7 +149,7 @@ class MigrateCommandTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("commands")
     void schemasThatCannotBeImportedMakeTheCutoverIncomplete() throws IOException {
         createTopic("contexts", new byte[] {'x'});
         var registry = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
@@ -193,7 +193,7 @@ class MigrateCommandTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("commands")
     void restrictedUserMustNameItsTopicsAndGroups(@TempDir Path other) throws IOException {
         var authority = new TestCertificates();
         var settings =

@@ -33,7 +33,7 @@ import java.util.stream.IntStream;
 
 /// Tests `weir schema` and `weir produce --schema`, and that imports, migrations and backups keep
 /// records decodable. The tests share a source cluster, and each uses its own subjects.
-@Tag("long")
+@Tag("commands")
 @Timeout(120)
 class SchemaCommandsTest {
     private static final int RECORDS = 50;

@@ -25,7 +25,7 @@ import java.util.UUID;
 import java.util.concurrent.Executors;
 
 /// Tests static configurations without `cluster.id`, such as that of the Helm chart.
-@Tag("long")
+@Tag("commands")
 class GeneratedClusterIdTest {
     private final Map<Integer, NodeSupervisor> nodes = new HashMap<>();
     private ClusterOperator operator;

@@ -38,7 +38,7 @@ import java.util.stream.IntStream;
 
 /// Tests clusters that form from the nodes' configuration alone, without an operator formatting
 /// their storage first. See `docs/guides/static-configuration.md`.
-@Tag("long")
+@Tag("commands")
 class StaticConfigurationTest {
     private ClusterOperator operator;
     private TestCluster cluster;

@@ -28,7 +28,7 @@ import java.util.Map;
 /// Tests that groups, transactional ids and topics count against the resource limits of the user
 /// who created them. This must hold even if another node forwarded the user's request, and after a
 /// restart of all nodes.
-@Tag("long")
+@Tag("services")
 class StateOwnersTest {
 
     @Test

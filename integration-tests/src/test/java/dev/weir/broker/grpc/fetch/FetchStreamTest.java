@@ -37,7 +37,7 @@ import java.util.stream.Stream;
 
 /// Tests subscriptions, flow control, limits and errors of the gRPC `Fetch` stream on a single
 /// node.
-@Tag("long")
+@Tag("services")
 class FetchStreamTest {
 
     @TempDir private static Path directory;

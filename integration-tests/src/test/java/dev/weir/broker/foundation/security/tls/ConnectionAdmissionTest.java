@@ -58,7 +58,7 @@ import javax.net.ssl.SSLSocket;
 
 /// Tests which resources a client can hold before it logs in. Also tests which clients can still
 /// connect when a listener is at its connection limit.
-@Tag("long")
+@Tag("services")
 class ConnectionAdmissionTest {
     private static final int MAX_CONNECTIONS = 40;
     private static final int MAX_PENDING = 32;

@@ -40,7 +40,7 @@ import java.util.function.IntFunction;
 /// Tests denial-of-service attacks on the client listener, such as unfinished TLS handshakes and
 /// floods of HTTP/2 frames. The node must close and count each attacking connection, and continue
 /// to serve other clients.
-@Tag("long")
+@Tag("services")
 class TlsAbuseTest {
     private static final int MAX_HANDSHAKES = 64;
     private static final int MAX_PER_ADDRESS = 100;

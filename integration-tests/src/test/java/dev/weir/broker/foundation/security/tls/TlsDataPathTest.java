@@ -40,7 +40,7 @@ import java.util.stream.IntStream;
 /// Tests producing and consuming over TLS when the data exceeds a connection's write buffers. The
 /// records must arrive intact, and a fetch response that the client does not read must keep
 /// counting against the node's memory limit.
-@Tag("long")
+@Tag("services")
 class TlsDataPathTest {
     private static final int RECORDS = 60;
     private static final int RECORD_BYTES = 500_000;
