@@ -3,6 +3,7 @@ package dev.weir.broker.grpc;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ErrorReason;
+import dev.weir.broker.foundation.limits.NodeReadiness;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.client.net.ClusterIdHeader;
 
@@ -21,14 +22,20 @@ import java.util.UUID;
 ///
 /// Clients connect to advertised addresses, which may lead to the wrong cluster through a port
 /// forward or after an address is reassigned.
+///
+/// A client keeps the first id that it learns, and an empty node may still replace its own with
+/// that of its cluster (ADR 0038). Until a node is ready, it therefore tells its id only to clients
+/// that have one.
 final class ClusterIdInterceptor implements ServerInterceptor {
 
     private final String clusterId;
+    private final NodeReadiness readiness;
     private final boolean isHiddenFromHealth;
 
     /// @param isHiddenFromHealth whether health checks are exempt, because only they need no
     ///   credentials
-    ClusterIdInterceptor(UUID clusterId, boolean isHiddenFromHealth) {
+    ClusterIdInterceptor(UUID clusterId, NodeReadiness readiness, boolean isHiddenFromHealth) {
+        this.readiness = readiness;
         this.isHiddenFromHealth = isHiddenFromHealth;
         this.clusterId = clusterId.toString();
     }
@@ -40,8 +47,8 @@ final class ClusterIdInterceptor implements ServerInterceptor {
                 && HealthGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName())) {
             return next.startCall(call, headers);
         }
-        var wrapped = new ClusterIdCall<>(call);
         var expected = headers.get(ClusterIdHeader.KEY);
+        var wrapped = new ClusterIdCall<>(call, expected != null);
         if (expected == null || expected.equalsIgnoreCase(clusterId)) {
             return next.startCall(wrapped, headers);
         }
@@ -59,23 +66,31 @@ final class ClusterIdInterceptor implements ServerInterceptor {
 
     private final class ClusterIdCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
 
-        private boolean isClusterIdSent;
+        private final boolean hasClientAnId;
+        private boolean areHeadersSent;
 
-        ClusterIdCall(ServerCall<Q, A> call) {
+        ClusterIdCall(ServerCall<Q, A> call, boolean hasClientAnId) {
             super(call);
+            this.hasClientAnId = hasClientAnId;
+        }
+
+        private void addClusterId(Metadata metadata) {
+            if (hasClientAnId || readiness.hasBeenReady()) {
+                metadata.put(ClusterIdHeader.KEY, clusterId);
+            }
         }
 
         @Override
         public void sendHeaders(Metadata headers) {
-            isClusterIdSent = true;
-            headers.put(ClusterIdHeader.KEY, clusterId);
+            areHeadersSent = true;
+            addClusterId(headers);
             super.sendHeaders(headers);
         }
 
         @Override
         public void close(Status status, Metadata trailers) {
-            if (!isClusterIdSent) {
-                trailers.put(ClusterIdHeader.KEY, clusterId);
+            if (!areHeadersSent) {
+                addClusterId(trailers);
             }
             super.close(status, trailers);
         }

@@ -185,7 +185,9 @@ public final class GrpcServer implements AutoCloseable {
             // Runs before CallerInterceptor.
             builder.intercept(
                     new ClusterIdInterceptor(
-                            listener.clusterId(), !listener.authentication().allowsAnonymous()));
+                            listener.clusterId(),
+                            state,
+                            !listener.authentication().allowsAnonymous()));
         }
         if (setup.hasTrustedProxies()) {
             // Runs before the filter of AuthenticationInterceptor.

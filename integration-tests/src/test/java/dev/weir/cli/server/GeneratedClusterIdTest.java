@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.server;
 
+import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.BrokerNode;
@@ -8,6 +10,9 @@ import dev.weir.broker.NodeSupervisor;
 import dev.weir.broker.foundation.config.BrokerConfig;
 import dev.weir.cli.CliRunResult;
 import dev.weir.cli.ClusterOperator;
+import dev.weir.client.ConnectionConfig;
+import dev.weir.client.LeaderRouting;
+import dev.weir.client.WeirClient;
 import dev.weir.replica.storage.DataDirectory;
 
 import org.junit.jupiter.api.AfterEach;
@@ -22,6 +27,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 
 /// Tests static configurations without `cluster.id`, such as that of the Helm chart.
@@ -52,6 +58,26 @@ class GeneratedClusterIdTest {
 
         assertThat(storedId(1)).isEqualTo(clusterId);
         assertThat(run(1, "topic list")).contains("orders");
+    }
+
+    @Test
+    void clientThatConnectsBeforeTheNodesAgreeOnAnIdReachesTheCluster() throws Exception {
+        configure(3);
+        removeClusterId(1, 2, 3);
+        nodes.put(3, new NodeSupervisor(() -> BrokerNode.launch(config(3))));
+        var provisionalId = storedId(3);
+        var connection =
+                ConnectionConfig.of(config(3).advertisedAddress().toString())
+                        .withRouting(LeaderRouting.VIA_BOOTSTRAP);
+        try (var client = WeirClient.connect(connection)) {
+            var topics = CompletableFuture.supplyAsync(() -> client.admin().listTopics());
+            await("the node's refusal").until(() -> client.lastFailure().isPresent());
+
+            start(1, 2, 3);
+
+            assertThat(storedId(3)).isNotEqualTo(provisionalId);
+            assertThat(topics.get().getTopicsList()).isEmpty();
+        }
     }
 
     /// A reinstallation must accept the old volumes, unlike in
@@ -93,7 +119,7 @@ class GeneratedClusterIdTest {
 
     private void start(int... ids) throws Exception {
         for (int id : ids) {
-            nodes.put(id, new NodeSupervisor(() -> BrokerNode.launch(config(id))));
+            nodes.computeIfAbsent(id, _ -> new NodeSupervisor(() -> BrokerNode.launch(config(id))));
         }
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             var starts =

@@ -19,6 +19,7 @@ public final class NodeReadiness {
     }
 
     private volatile Stage stage = Stage.STARTING;
+    private volatile boolean hasBeenReady;
     private volatile Supplier<Optional<String>> startupBlocker = Optional::empty;
 
     /// Sets the source of the cause that a starting node gives when it rejects a call. The source
@@ -34,7 +35,15 @@ public final class NodeReadiness {
         if (next.compareTo(stage) < 0) {
             throw new IllegalStateException(stage + " -> " + next);
         }
+        if (next == Stage.READY) {
+            hasBeenReady = true;
+        }
         stage = next;
+    }
+
+    /// Returns whether the node has reached [Stage#READY], even if it is stopping now.
+    public boolean hasBeenReady() {
+        return hasBeenReady;
     }
 
     /// Returns the current stage.
