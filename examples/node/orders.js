@@ -4,8 +4,10 @@
 //   produce NODES TOPIC          sends each line of stdin as an order, keyed by its first word (the customer)
 //   consume NODES TOPIC GROUP    prints orders; consumers in the same group share the partitions
 const { readFileSync } = require("node:fs");
+const { isIP } = require("node:net");
 const { createInterface } = require("node:readline");
 const { setTimeout: sleep } = require("node:timers/promises");
+const { checkServerIdentity } = require("node:tls");
 const { promisify } = require("node:util");
 const { credentials, loadPackageDefinition, status } = require("@grpc/grpc-js");
 const { loadSync } = require("@grpc/proto-loader");
@@ -61,20 +63,24 @@ async function onAnyNode(nodes, call, ...rest) {
 }
 
 // Uses TLS and the certificate in the directory $WEIR_PROFILE, if that is set.
-function security(profile = process.env.WEIR_PROFILE) {
-  if (!profile) return credentials.createInsecure();
-  const files = ["ca.crt", "tls.key", "tls.crt"].map((name) => readFileSync(`${profile}/${name}`));
-  return credentials.createSsl(...files);
-}
-
-async function main([command, addresses, topic, group]) {
+function connect(Service, address, profile = process.env.WEIR_PROFILE) {
   const options = {
     "grpc.keepalive_time_ms": 10_000, // Detects a node that fails without closing the connection.
     "grpc.max_reconnect_backoff_ms": 1_000, // Reconnects quickly after a node restarts.
   };
+  if (!profile) return new Service(address, credentials.createInsecure(), options);
+  const files = ["ca.crt", "tls.key", "tls.crt"].map((name) => readFileSync(`${profile}/${name}`));
+  const host = address.replace(/:\d+$|[[\]]/g, "");
+  // grpc-js sends the host as the TLS server name, where Node.js refuses an IP address.
+  if (isIP(host)) options["grpc.ssl_target_name_override"] = "ip.invalid";
+  const verify = { checkServerIdentity: (_, certificate) => checkServerIdentity(host, certificate) };
+  return new Service(address, credentials.createSsl(...files, verify), options);
+}
+
+async function main([command, addresses, topic, group]) {
   const nodes = addresses.split(",").map((address) => ({
-    producer: new ProduceService(address, security(), options),
-    groups: new GroupService(address, security(), options),
+    producer: connect(ProduceService, address),
+    groups: connect(GroupService, address),
   }));
   if (command === "consume") await onAnyNode(nodes, consume, topic, group, console.log);
   const unused = sequences(nodes);
