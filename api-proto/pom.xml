@@ -19,6 +19,18 @@
     <weir.errorprone.skip>true</weir.errorprone.skip>
   </properties>
 
+  <dependencyManagement>
+    <dependencies>
+      <!-- The oldest version that applications may use. Compiled against a newer one, the generated code would call
+           methods that the older ones lack. -->
+      <dependency>
+        <groupId>com.google.protobuf</groupId>
+        <artifactId>protobuf-java</artifactId>
+        <version>${protoc.version}</version>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
+
   <dependencies>
     <dependency>
       <groupId>com.google.protobuf</groupId>

@@ -29,6 +29,11 @@
       <groupId>dev.weir</groupId>
       <artifactId>record-format</artifactId>
     </dependency>
+    <!-- Gives applications the current version, instead of the oldest one, which api-proto names. -->
+    <dependency>
+      <groupId>com.google.protobuf</groupId>
+      <artifactId>protobuf-java</artifactId>
+    </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>

@@ -30,6 +30,10 @@ class DownstreamProjectIT {
               </parent>
             """;
 
+    /// Replaces Spring Boot's version with the oldest one that the guide allows.
+    private static final String OLDEST_PROTOBUF =
+            "<properties><protobuf-java.version>4.33.2</protobuf-java.version>";
+
     private static final String AGGREGATOR_POM =
             """
             <project xmlns="http://maven.apache.org/POM/4.0.0">
@@ -64,6 +68,7 @@ class DownstreamProjectIT {
             project.write(
                     "spring-boot/pom.xml",
                     pom.replace("  <groupId>com.example</groupId>\n", SPRING_BOOT)
+                            .replace("<properties>", OLDEST_PROTOBUF)
                             .replace("<artifactId>orders<", "<artifactId>orders-boot<"));
             project.write("spring-boot/src/main/java/Main.java", program);
 
