@@ -244,7 +244,7 @@ public final class HealthEvaluator {
 
     private String lagDetail() {
         long lagMs = groups.maxLagMs();
-        return "no active group is known to be more than "
+        return "no active consumer group is known to be more than "
                 + (lagMs <= 1_000 ? "a second" : DisplayText.roundedDuration(lagMs))
                 + " behind."
                 + (groups.unknown() == 0
