@@ -61,12 +61,12 @@ final class ShareBacklogHistory {
         if (nowMs < removalReportedUntilMs) {
             problems.add(ShareProblem.REMOVED);
         }
-        boolean isGrowing = trend.isFallingBehind();
+        boolean mayGrow = trend.mayBeFallingBehind();
         if (idleMs >= LagThresholds.STOPPED_AFTER_MS) {
             if (sums.ends != endsWhenActive && LagThresholds.isReached(sums.lagMs, true)) {
                 problems.add(ShareProblem.WITHOUT_MEMBERS);
             }
-        } else if ((hasMembers || isGrowing) && LagThresholds.isReached(sums.lagMs, isGrowing)) {
+        } else if ((hasMembers || mayGrow) && LagThresholds.isReached(sums.lagMs, mayGrow)) {
             problems.add(ShareProblem.LAGGING);
         }
     }

@@ -70,6 +70,8 @@ class ShareProblemTrackerTest {
 
     @Test
     void steadyLagIsReportedAfterTenMinutesUntilItIsKnownToHaveEnded() {
+        assertThat(measure(0, true, backlog(0, 200))).isEmpty();
+        assertThat(measure(30_000, true, backlog(0, 200))).isEmpty();
         assertThat(measure(599_999, true, backlog(0, 200))).isEmpty();
         assertThat(measure(600_000, true, backlog(0, 200))).containsExactly(ShareProblem.LAGGING);
         assertThat(measure(630_000, true, Optional.empty())).containsExactly(ShareProblem.LAGGING);
@@ -81,6 +83,20 @@ class ShareProblemTrackerTest {
         assertThat(measure(0, true, backlog(0, 200))).isEmpty();
         assertThat(measure(30_000, true, backlog(0, 300))).isEmpty();
         assertThat(measure(60_000, true, backlog(0, 400))).containsExactly(ShareProblem.LAGGING);
+    }
+
+    @Test
+    void newCoordinatorReportsLagUntilItKnowsThatItDoesNotGrow() {
+        assertThat(measure(60_000, true, backlog(0, 400))).containsExactly(ShareProblem.LAGGING);
+        assertThat(measure(90_000, true, backlog(0, 300))).containsExactly(ShareProblem.LAGGING);
+        assertThat(measure(120_000, true, backlog(0, 200))).isEmpty();
+    }
+
+    @Test
+    void newCoordinatorReportsABacklogWithoutMembersAtOnce() {
+        assertThat(measure(60_000, false, backlog(0, 200))).containsExactly(ShareProblem.LAGGING);
+        assertThat(measure(120_000, false, backlog(0, 200)))
+                .containsExactly(ShareProblem.WITHOUT_MEMBERS);
     }
 
     @Test

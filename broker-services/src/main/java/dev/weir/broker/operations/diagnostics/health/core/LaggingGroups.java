@@ -47,10 +47,15 @@ record LaggingGroups(List<LaggingGroup> groups, int ignored, int unknown) {
             String topic,
             long lagMs,
             long records,
-            boolean isGrowing,
+            LagTrend trend,
             String member,
             OptionalLong stoppedSinceMs,
-            boolean isHidden) {}
+            boolean isHidden) {
+
+        boolean isGrowing() {
+            return trend.isFallingBehind();
+        }
+    }
 
     static LaggingGroups of(ClusterFacts facts) {
         // The coordinator of a share group evaluates its lag.
@@ -78,12 +83,12 @@ record LaggingGroups(List<LaggingGroup> groups, int ignored, int unknown) {
             ClusterFacts facts, GroupReport report, GroupLag lag) {
         var name = report.summary().group();
         boolean hasMembers = report.summary().members() > 0;
-        boolean isGrowing = facts.trends().getOrDefault(name, LagTrend.NONE).isFallingBehind();
+        var trend = facts.trends().getOrDefault(name, LagTrend.NONE);
         long idleMs = hasMembers ? 0 : facts.clusterStatus().atMs() - report.idleSinceMs();
         boolean isStopped = idleMs >= LagThresholds.STOPPED_AFTER_MS;
         // Consumers that assign partitions themselves commit without being members.
         if (idleMs >= LagThresholds.ABANDONED_AFTER_MS
-                || (!hasMembers && !isStopped && !isGrowing)) {
+                || (!hasMembers && !isStopped && !trend.isFallingBehind())) {
             return Optional.empty();
         }
         var partitions =
@@ -114,7 +119,7 @@ record LaggingGroups(List<LaggingGroup> groups, int ignored, int unknown) {
                                 .filter(each -> !visibility.hides(image, each.id().topicId()))
                                 .mapToLong(each -> each.lag().orElse(0))
                                 .sum(),
-                        isGrowing,
+                        trend,
                         report.memberLabels().getOrDefault(worst.owner(), worst.owner()),
                         isStopped ? OptionalLong.of(report.idleSinceMs()) : OptionalLong.empty(),
                         !visibility.groups().test(name)
@@ -143,7 +148,8 @@ record LaggingGroups(List<LaggingGroup> groups, int ignored, int unknown) {
         var findings = new ArrayList<ClusterFinding>();
         for (var group : groups) {
             boolean isStopped = group.stoppedSinceMs.isPresent();
-            if (LagThresholds.isReached(group.lagMs, isStopped || group.isGrowing)) {
+            if (LagThresholds.isReached(
+                    group.lagMs, isStopped || group.trend.mayBeFallingBehind())) {
                 var finding = isStopped ? withoutMembers(group) : lagging(group);
                 var command = DisplayText.command("weir explain group", group.name);
                 findings.add(
@@ -181,7 +187,7 @@ record LaggingGroups(List<LaggingGroup> groups, int ignored, int unknown) {
                         + DisplayText.duration(group.lagMs)
                         + " behind in "
                         + group.topic
-                        + (group.isGrowing ? ", and its lag is growing" : ""),
+                        + (group.isGrowing() ? ", and its lag is growing" : ""),
                 (group.member.isEmpty()
                                 ? "No member owns the partition that is furthest behind."
                                 : "Member "

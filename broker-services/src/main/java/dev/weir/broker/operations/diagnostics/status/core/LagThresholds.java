@@ -16,7 +16,9 @@ public final class LagThresholds {
     private LagThresholds() {}
 
     /// Returns whether a group whose oldest waiting record is `lagMs` old is reported.
-    public static boolean isReached(long lagMs, boolean isStoppedOrGrowing) {
-        return lagMs >= (isStoppedOrGrowing ? GROWING_LAG_MS : STEADY_LAG_MS);
+    ///
+    /// @param mayGrow whether the group is stopped, or [LagTrend#mayBeFallingBehind]
+    public static boolean isReached(long lagMs, boolean mayGrow) {
+        return lagMs >= (mayGrow ? GROWING_LAG_MS : STEADY_LAG_MS);
     }
 }

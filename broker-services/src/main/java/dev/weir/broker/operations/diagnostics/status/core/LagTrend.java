@@ -142,14 +142,23 @@ public record LagTrend(List<Sample> samples) {
     /// Returns whether the time lag is at least 10 seconds, and both it and the record lag are
     /// higher than two samples ago (about a minute).
     public boolean isFallingBehind() {
-        if (samples.size() < MIN_SAMPLES) {
+        if (!isKnown()) {
             return false;
         }
         var last = samples.getLast();
         var before = samples.get(samples.size() - MIN_SAMPLES);
-        return last.partitionsHash == before.partitionsHash
-                && last.lagMs >= MIN_LAG_MS
-                && last.lagMs > before.lagMs
-                && last.lag > before.lag;
+        return last.lagMs >= MIN_LAG_MS && last.lagMs > before.lagMs && last.lag > before.lag;
+    }
+
+    /// Like [#isFallingBehind], but also true while the samples cannot show whether the lag grows.
+    /// A restart loses the history, and must not hide a group that is falling behind.
+    public boolean mayBeFallingBehind() {
+        return !isKnown() || isFallingBehind();
+    }
+
+    private boolean isKnown() {
+        return samples.size() >= MIN_SAMPLES
+                && samples.getLast().partitionsHash
+                        == samples.get(samples.size() - MIN_SAMPLES).partitionsHash;
     }
 }

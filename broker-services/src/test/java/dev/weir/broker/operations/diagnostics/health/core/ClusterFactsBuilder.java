@@ -203,6 +203,15 @@ final class ClusterFactsBuilder {
         add(name, 1, true, Map.of(), 0);
     }
 
+    void lagStays(String name) {
+        trends.put(
+                name,
+                new LagTrend(
+                        IntStream.rangeClosed(1, 3)
+                                .mapToObj(i -> new LagTrend.Sample(i, 1, 30_000, 0, 0, 0, true))
+                                .toList()));
+    }
+
     void lagGrows(String name) {
         trends.put(
                 name,

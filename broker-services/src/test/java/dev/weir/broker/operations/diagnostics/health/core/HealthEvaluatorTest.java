@@ -402,12 +402,22 @@ class HealthEvaluatorTest {
     @Test
     void laggingGroupDoesNotBlockRollingRestart() {
         cluster.group("billing", 1, true, 8 * MINUTE_MS, 0);
+        cluster.lagStays("billing");
         assertThat(health().findings()).isEmpty();
 
         cluster.lagGrows("billing");
         assertThat(onlyFinding(HealthCode.GROUP_LAGGING, Status.DEGRADED, true).title())
                 .isEqualTo("Group billing is 8 min behind in t, and its lag is growing");
         assertThat(health().lag()).contains(new ClusterHealth.Lag(8 * MINUTE_MS, 1));
+    }
+
+    @Test
+    void lagWithoutAHistoryIsReportedAfterAMinute() {
+        cluster.group("billing", 1, true, MINUTE_MS, 0);
+        cluster.group("mail", 1, true, MINUTE_MS - 1, 0);
+
+        assertThat(onlyFinding(HealthCode.GROUP_LAGGING, Status.DEGRADED, true).title())
+                .isEqualTo("Group billing is 60.0 s behind in t");
     }
 
     @Test
