@@ -20,7 +20,7 @@ import java.nio.file.Path;
 import java.util.Map;
 
 /// Tests that health reports the jobs that a node discarded before its upgrade. With
-/// `-Dupgrade.from=FILE`, the node first runs that earlier binary.
+/// `-Dupgrade.from=FILE`, the first node starts with that earlier binary.
 @Tag("upgrade")
 class QueueUpgradeIT {
 
@@ -29,16 +29,7 @@ class QueueUpgradeIT {
     void upgradedNodeReportsEarlierDiscards(@TempDir Path directory) throws Exception {
         try (var cluster = ProcessCluster.start(directory, 1, ProcessCluster.BEFORE_UPGRADE)) {
             var node = cluster.nodes().iterator().next();
-            try (var client = WeirClient.connect(node.address())) {
-                var _ = client.admin().createTopic(new NewTopic("jobs", 1, 1, Map.of()), false);
-            }
-            Map<String, Object> config = Map.of("bootstrap.servers", node.address());
-            try (var producer =
-                    new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
-                var _ = producer.send(new ProducerRecord<>("jobs", "job")).get();
-            }
-            var reject = "queue receive mail --topic jobs --max-records 1 --acknowledge reject";
-            cluster.run(reject.split(" ")).assertSucceeded();
+            discardOneJob(cluster, node.address());
 
             assertThat(node.terminate()).isZero();
             node.upgradeBinary();
@@ -52,5 +43,42 @@ class QueueUpgradeIT {
             assertThat(health).contains("degraded", "discarded records: 1 in total, of jobs-0");
             cluster.run("cluster", "health", "--wait").assertSucceeded();
         }
+    }
+
+    @Test
+    @Timeout(300)
+    void upgradedNodeReportsTheDiscardsOfAnOldCoordinator(@TempDir Path directory)
+            throws Exception {
+        try (var cluster = ProcessCluster.start(directory, 1, ProcessCluster.BEFORE_UPGRADE)) {
+            // The group's partition has one replica, so the first node remains its coordinator.
+            discardOneJob(cluster, cluster.bootstrap());
+            var upgraded = cluster.addBroker(2);
+
+            var health =
+                    await("the finding")
+                            .until(
+                                    () ->
+                                            CliRunner.run(
+                                                            "cluster",
+                                                            "health",
+                                                            "--bootstrap",
+                                                            upgraded.address())
+                                                    .outText(),
+                                    text -> text.contains("SHARE_RECORDS_GIVEN_UP"));
+            assertThat(health).contains("degraded", "discarded records: 1 in total, of jobs-0");
+        }
+    }
+
+    private static void discardOneJob(ProcessCluster cluster, String address) throws Exception {
+        try (var client = WeirClient.connect(address)) {
+            var _ = client.admin().createTopic(new NewTopic("jobs", 1, 1, Map.of()), false);
+        }
+        Map<String, Object> config = Map.of("bootstrap.servers", address);
+        try (var producer =
+                new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+            var _ = producer.send(new ProducerRecord<>("jobs", "job")).get();
+        }
+        var reject = "queue receive mail --topic jobs --max-records 1 --acknowledge reject";
+        cluster.run(reject.split(" ")).assertSucceeded();
     }
 }

@@ -24,6 +24,7 @@ import dev.weir.broker.operations.diagnostics.status.ResourceOwnerMonitor;
 import dev.weir.broker.operations.diagnostics.status.ShareGroupReporter;
 import dev.weir.broker.operations.diagnostics.status.TrafficSampler;
 import dev.weir.broker.operations.diagnostics.status.UnreadRecordFinder;
+import dev.weir.broker.operations.diagnostics.status.UnreportedDiscards;
 import dev.weir.broker.operations.diagnostics.status.connectivity.PeerReachabilityMonitor;
 import dev.weir.broker.operations.diagnostics.status.wire.PeerPinger;
 import dev.weir.broker.service.group.GroupRouter;
@@ -42,7 +43,7 @@ record ClusterStatusWiring(
         ClusterStatusCollector collector) {
 
     static ClusterStatusWiring wire(WiringContext context, GroupRouter groups, ShareWiring shares) {
-        var status = start(context, shares.reporter());
+        var status = start(context, shares);
         context.subscribe(status.incidents);
         var dependencies = context.dependencies;
         var shareGroups =
@@ -84,17 +85,18 @@ record ClusterStatusWiring(
         return status;
     }
 
-    private static ClusterStatusWiring start(
-            WiringContext context, ShareGroupReporter shareGroups) {
+    private static ClusterStatusWiring start(WiringContext context, ShareWiring shares) {
         var dependencies = context.dependencies;
         var access = context.access;
         var peers = context.peers;
         var timers = context.timers;
         var metadata = dependencies.metadata();
         var disks = new DiskSpaceReader(dependencies.dataDirectories());
-        var reporter = localReporter(dependencies, disks, peers, shareGroups, timers);
+        var reporter = localReporter(dependencies, disks, peers, shares.reporter(), timers);
+        var discards = new UnreportedDiscards(shares.services().admin());
         var collector =
-                new ClusterStatusCollector(reporter, peers, metadata, context.offsets, timers);
+                new ClusterStatusCollector(
+                        reporter, peers, metadata, context.offsets, discards, timers);
         var owners = new ResourceOwnerMonitor(dependencies.node().resourceUsage());
         owners.start(timers);
         dependencies.node().problems().addSource(owners::problem);

@@ -76,6 +76,7 @@ public final class ClusterStatusCollector {
     private final PeerClient peers;
     private final MetadataSource metadata;
     private final OffsetLookupService bounds;
+    private final UnreportedDiscards discards;
     private final Scheduler timers;
 
     @GuardedBy("this")
@@ -110,11 +111,13 @@ public final class ClusterStatusCollector {
             PeerClient peers,
             MetadataSource metadata,
             OffsetLookupService bounds,
+            UnreportedDiscards discards,
             Scheduler timers) {
         this.localReporter = localReporter;
         this.peers = peers;
         this.metadata = metadata;
         this.bounds = bounds;
+        this.discards = discards;
         this.timers = timers;
     }
 
@@ -242,6 +245,7 @@ public final class ClusterStatusCollector {
         long maxGroupBytes = maxGroupBytes(node.nodeId());
         var report =
                 NodeStatusCodec.callReport(peers, node.nodeId(), self(), maxGroupBytes)
+                        .thenCompose(found -> discards.addTo(found, node, self()))
                         .handle((found, _) -> Optional.ofNullable(found))
                         .thenApply(found -> found.filter(each -> each.nodeId() == node.nodeId()));
         return node.isFenced()

@@ -42,17 +42,9 @@ public record ShareGroupReporter(
 
     private GroupReport report(ShareGroupSnapshot group) {
         var offsets = new HashMap<TopicIdPartition, CommittedOffset>();
-        var positions = new HashMap<TopicIdPartition, ShareProgress.Position>();
         for (var each : group.partitions()) {
             if (each.nextOffset() >= 0) {
                 offsets.put(each.id(), new CommittedOffset(each.startOffset(), "", 0));
-                positions.put(
-                        each.id(),
-                        new ShareProgress.Position(
-                                each.nextOffset(),
-                                each.counts().unfinished(),
-                                each.failing(),
-                                each.totals().discarded()));
             }
         }
         int members = group.members().size();
@@ -64,7 +56,7 @@ public record ShareGroupReporter(
                 firstUnstartedPartitions(group, offsets.keySet()),
                 Map.of(),
                 0,
-                Optional.of(new ShareProgress(positions, problemCodes.apply(group.name()))));
+                Optional.of(ShareProgress.of(group, problemCodes.apply(group.name()))));
     }
 
     /// Returns the first partition of each topic in which the group has not started. One is enough

@@ -53,6 +53,13 @@ public record NodeReport(
                 omittedGroups + groups.size() - kept.size());
     }
 
+    /// Returns the report with other versions of its groups. It is incomplete if some are missing.
+    public NodeReport withOnly(List<GroupReport> kept) {
+        boolean hasAll = isComplete && kept.size() == groups.size();
+        return new NodeReport(
+                nodeId, process, diagnostics, partitions, kept, hasAll, omittedGroups);
+    }
+
     /// Returns the report without partitions and groups. Used for a fenced node, whose leadership
     /// state may be stale.
     public NodeReport withoutLeaderships() {
@@ -141,6 +148,18 @@ public record NodeReport(
                 Map<String, String> memberLabels,
                 long idleSinceMs) {
             this(summary, offsets, owners, subscribed, memberLabels, idleSinceMs, Optional.empty());
+        }
+
+        /// Returns the report of this share group with another progress.
+        public GroupReport withShare(ShareProgress progress) {
+            return new GroupReport(
+                    summary,
+                    offsets,
+                    owners,
+                    subscribed,
+                    memberLabels,
+                    idleSinceMs,
+                    Optional.of(progress));
         }
     }
 }

@@ -4,6 +4,7 @@ package dev.weir.broker.operations.diagnostics.status.core;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;
 import dev.weir.common.TopicIdPartition;
 
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -13,6 +14,23 @@ import java.util.Map;
 /// @param positions lacks the partitions in which the group has not started
 /// @param problemCodes the names of the health codes under which the coordinator reports the group
 public record ShareProgress(Map<TopicIdPartition, Position> positions, List<String> problemCodes) {
+
+    /// Returns the progress of a group in the partitions in which it has started.
+    public static ShareProgress of(ShareGroupSnapshot group, List<String> problemCodes) {
+        var positions = new HashMap<TopicIdPartition, Position>();
+        for (var each : group.partitions()) {
+            if (each.nextOffset() >= 0) {
+                positions.put(
+                        each.id(),
+                        new Position(
+                                each.nextOffset(),
+                                each.counts().unfinished(),
+                                each.failing(),
+                                each.totals().discarded()));
+            }
+        }
+        return new ShareProgress(positions, List.copyOf(problemCodes));
+    }
 
     /// The progress in one partition.
     ///
