@@ -25,11 +25,13 @@ import java.util.function.Function;
 /// thread-safe.
 final class MatrixRun {
 
-    /// The events of a phase run at the same time, because each concerns only its own client. The
-    /// idle time comes last, because it leaves the nodes' clocks advanced.
+    /// The events of a phase run at the same time, because each concerns only its own client.
+    /// Reconnecting has its own phase, because its rounds are the longest, and would exceed their
+    /// time beside others. The idle time comes last, because it leaves the nodes' clocks advanced.
     private static final List<Set<Event>> PHASES =
             List.of(
-                    Set.of(Event.RECONNECT, Event.RECREATE, Event.ADD_PARTITIONS),
+                    Set.of(Event.RECREATE, Event.ADD_PARTITIONS),
+                    Set.of(Event.RECONNECT),
                     Set.of(Event.KILL),
                     Set.of(Event.ROLLING_RESTART),
                     Set.of(Event.IDLE));
