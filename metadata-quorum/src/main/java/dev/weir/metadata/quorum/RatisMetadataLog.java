@@ -146,6 +146,7 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
             interceptor.setVoteRequestListener(new OutdatedCandidateDetector(log)::onVoteRequest);
             interceptor.setSnapshotStartListener(term -> log.deleteTransfers(directory, term));
             gate.open(log.division);
+            FirstElectionRetrier.start(log);
             return log;
         } catch (IOException | RuntimeException e) {
             stateMachine.markClosing();

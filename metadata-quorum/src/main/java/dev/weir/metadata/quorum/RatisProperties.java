@@ -41,8 +41,10 @@ final class RatisProperties {
         RaftServerConfigKeys.Rpc.setTimeoutMin(properties, ms(tuning.electionTimeoutMs()));
         RaftServerConfigKeys.Rpc.setTimeoutMax(properties, ms(tuning.maxElectionTimeoutMs()));
         // A sole voter need not wait for others.
-        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, ms(isSoleVoter ? 20 : 200));
-        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, ms(isSoleVoter ? 40 : 400));
+        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(
+                properties, ms(isSoleVoter ? 20 : FirstElectionRetrier.MIN_DELAY_MS));
+        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(
+                properties, ms(isSoleVoter ? 40 : FirstElectionRetrier.MAX_DELAY_MS));
         // A vote is flushed before it is sent. The default of 3 s would undercut
         // AdaptiveElectionTimeouts.
         RaftServerConfigKeys.Rpc.setRequestTimeout(properties, ms(20_000));

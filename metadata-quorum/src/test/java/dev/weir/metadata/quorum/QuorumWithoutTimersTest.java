@@ -13,6 +13,7 @@ import dev.weir.testkit.Await;
 
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -187,6 +188,35 @@ class QuorumWithoutTimersTest {
         cluster.alter("1");
 
         await("the leader sends early heartbeats").until(() -> heartbeats.get() >= 4);
+    }
+
+    @Test
+    void startingVoterRepeatsItsFirstPreVote() {
+        start(2);
+        cluster.running().values().forEach(node -> node.quorum().disableLeadershipTransfer());
+        cluster.stop(2);
+        cluster.stop(1);
+        // Node 2 never becomes a candidate, so that the vote cannot be split.
+        loseVoteRequests(1, 2);
+        loseVoteRequests(2, Integer.MAX_VALUE);
+
+        cluster.start(1);
+        cluster.start(2);
+
+        await("node 1 is elected").until(() -> isLeader(1));
+    }
+
+    private void loseVoteRequests(int sender, int count) {
+        var remaining = new AtomicInteger(count);
+        hooks.on(
+                Point.SEND_REQUEST,
+                cluster.peerId(sender),
+                call -> {
+                    if (call.arguments().getFirst() instanceof RequestVoteRequestProto
+                            && remaining.getAndDecrement() > 0) {
+                        throw new IllegalStateException("the request is lost");
+                    }
+                });
     }
 
     /// Adds the voters one by one, because a first election of several voters can be split.
