@@ -55,9 +55,7 @@ public final class LineReader {
                 }
             }
             var start = position;
-            while (position < limit && buffer[position] != delimiter) {
-                position++;
-            }
+            position = endOfLine();
             var line = join(prefix, start, position);
             if (position < limit) {
                 position++;
@@ -70,12 +68,16 @@ public final class LineReader {
 
     /// Returns whether [#next] can return a line without waiting for input.
     boolean hasBufferedLine() {
-        for (int i = position; i < limit; i++) {
-            if (buffer[i] == delimiter) {
-                return true;
-            }
+        return endOfLine() < limit;
+    }
+
+    /// Returns the index of the next delimiter in the buffer, or `limit` if it has none.
+    private int endOfLine() {
+        int end = position;
+        while (end < limit && buffer[end] != delimiter) {
+            end++;
         }
-        return false;
+        return end;
     }
 
     /// Returns the number of lines read so far.

@@ -39,31 +39,27 @@ public final class TextEscaper {
     ///
     /// @param json valid JSON without line breaks or tabs between its tokens
     public static String controlsInJson(String json) {
-        var out = new StringBuilder(json.length() + 16);
+        var out = new StringBuilder();
+        int copied = 0;
         for (var i = 0; i < json.length(); i++) {
+            int start = i;
             var c = json.charAt(i);
             if (c == '\\') {
-                var escaped = json.charAt(++i);
-                switch (escaped) {
-                    case 'b' -> appendJson(out, '\b');
-                    case 'f' -> appendJson(out, '\f');
-                    default -> out.append(c).append(escaped);
-                }
-            } else {
-                appendJson(out, c);
+                c =
+                        switch (json.charAt(++i)) {
+                            case 'b' -> '\b';
+                            case 'f' -> '\f';
+                            default -> c;
+                        };
             }
-        }
-        return out.toString();
-    }
-
-    private static void appendJson(StringBuilder out, char c) {
-        if (isUnsafe(c) || Character.isSurrogate(c)) {
             // A lone surrogate has no UTF-8 encoding, and a pair is valid JSON when both halves are
             // escaped.
-            out.append("\\u").append(HexFormat.of().toHexDigits(c));
-        } else {
-            out.append(c);
+            if (isUnsafe(c) || Character.isSurrogate(c)) {
+                out.append(json, copied, start).append("\\u").append(HexFormat.of().toHexDigits(c));
+                copied = i + 1;
+            }
         }
+        return copied == 0 ? json : out.append(json, copied, json.length()).toString();
     }
 
     private static String escapeFrom(String text, int first) {
@@ -87,6 +83,10 @@ public final class TextEscaper {
     }
 
     private static boolean isUnsafe(char c) {
+        return (c < ' ' || c > '~') && hasUnsafeType(c);
+    }
+
+    private static boolean hasUnsafeType(char c) {
         return switch (Character.getType(c)) {
             case Character.CONTROL,
                     Character.FORMAT,
