@@ -138,7 +138,13 @@ final class Payload {
     /// version.
     private static Map<String, byte[]> entriesOf(Path file) throws IOException {
         var entries = new TreeMap<String, byte[]>();
-        try (var jar = new JarFile(file.toFile(), false, ZipFile.OPEN_READ, Runtime.version())) {
+        // The classes of zstd-jni for Java 22 generate 300 method handles at their first use, which
+        // is a sixth of a node's start. Its other classes call the same library through JNI.
+        var version =
+                file.getFileName().toString().startsWith("zstd-jni-")
+                        ? JarFile.baseVersion()
+                        : Runtime.version();
+        try (var jar = new JarFile(file.toFile(), false, ZipFile.OPEN_READ, version)) {
             for (var entry : (Iterable<JarEntry>) jar.versionedStream()::iterator) {
                 var name = entry.getName();
                 if (!entry.isDirectory() && isWanted(name)) {

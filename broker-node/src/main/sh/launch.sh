@@ -12,6 +12,10 @@ max_default_heap_mib=8192
 min_optimizing_millicores=250
 # From this heap size, a node uses transparent huge pages and a smaller young generation; see docs/guides/memory.md.
 min_large_heap_mib=1024
+# The options for commands that can transfer much data over TLS. Descriptor 9 is opened below.
+bulk=@/proc/self/fd/9/bulk.jvm
+# Creating buffer pools would add 15 ms to 'weir topic list'.
+unpooled="-Dio.netty.allocator.type=unpooled -Dio.grpc.netty.useCustomAllocator=false"
 
 # Reports a configuration error. For a node, the exit code is EX_CONFIG, which a supervisor can tell from a crash.
 fail() {
@@ -168,6 +172,12 @@ withhold_agents() {
     if [ -n "$kept$option" ]; then export "$1=$kept$option"; else unset "$1"; fi
 }
 
+# A profile means TLS. Without it, the bulk options would add a third to the CPU time of 'weir consume'.
+case "${WEIR_PROFILE:+--profile} $*" in
+    *--profile*) bulk_if_secure=$bulk ;;
+    *) bulk_if_secure= ;;
+esac
+
 case ${1-} in
     server)
         kind=server
@@ -179,16 +189,25 @@ case ${1-} in
         # These commands call a few methods millions of times within seconds. Compiling them earlier reduces the CPU
         # time of a 1.5 GB run.
         heap=512m
-        jvm="-XX:CompileThresholdScaling=0.4"
+        jvm="-XX:CompileThresholdScaling=0.4 $bulk_if_secure"
         ;;
-    produce | consume | backup)
+    produce | consume)
         heap=256m
-        jvm=
+        jvm=$bulk_if_secure
+        ;;
+    backup)
+        # This command and the next can also use TLS for a bucket or another cluster.
+        heap=256m
+        jvm=$bulk
+        ;;
+    migrate)
+        heap=128m
+        jvm="$bulk $unpooled"
         ;;
     *)
-        # These commands transfer little data. Creating buffer pools would add 15 ms to 'weir topic list'.
+        # These commands transfer little data, and end before most compilations would pay off.
         heap=128m
-        jvm="-Dio.netty.allocator.type=unpooled -Dio.grpc.netty.useCustomAllocator=false"
+        jvm="-XX:CompileThresholdScaling=4 $unpooled"
         ;;
 esac
 if [ $kind = cli ]; then

@@ -96,6 +96,16 @@ wait "$dev" || :
 mv "$run/pid$dev.node" "$run/dev.command"
 dev=
 
+# Cover TLS, which a production cluster uses for all connections.
+"$module/target/weir" cluster init --hosts 127.0.0.1:19400 --out "$run/secure"
+start_node "$run/secure/node-1/weir.properties"
+export WEIR_PROFILE="$run/secure/admin"
+weir cluster health --wait
+weir topic create secure
+seq 1 2000 | weir produce secure
+weir consume secure --from-beginning --until-end | tail -n 1
+stop_node
+
 # The lists are sorted and hold only names. Class IDs and constant pool indexes (@cp) differ from run to run;
 # pack.sh derives what the JVM needs. The last line of each file is dropped, because a killed node truncates it.
 list() {

@@ -87,6 +87,32 @@ class LaunchScriptTest {
                         "*");
     }
 
+    /// The last option wins, so the user's can still turn the compiler off.
+    @ParameterizedTest
+    @CsvSource({
+        "produce t --profile p, '', true",
+        "consume t --profile=p, '', true",
+        "bench produce, p, true",
+        "backup create, '', true",
+        "migrate, '', true",
+        "consume t, '', false",
+        "topic list, p, false"
+    })
+    void bulkCommandOverTlsEnablesTheOptimizingCompiler(
+            String command, String profile, boolean isEnabled) throws Exception {
+        var bulk = "@/proc/self/fd/9/bulk.jvm";
+        environment.put("WEIR_PROFILE", profile);
+        environment.put("WEIR_JVM_OPTS", "-Duser");
+
+        var arguments = launch(command.split(" "));
+
+        if (isEnabled) {
+            assertThat(arguments).containsSubsequence("@" + home + "/cli.jvm", bulk, "-Duser");
+        } else {
+            assertThat(arguments).doesNotContain(bulk);
+        }
+    }
+
     /// The JVM does not start if `-Xmx` is below `-Xms`, and it ignores `MaxRAMPercentage` if
     /// `-Xmx` is set.
     @ParameterizedTest
@@ -289,7 +315,7 @@ class LaunchScriptTest {
     /// When Weir runs from class files, it reads these files as one option per line, whereas `java`
     /// interprets quotes in an `@` file. Both must yield the same options.
     @ParameterizedTest
-    @ValueSource(strings = {"every.jvm", "server.jvm", "cli.jvm"})
+    @ValueSource(strings = {"every.jvm", "server.jvm", "cli.jvm", "bulk.jvm"})
     void optionFilesHaveOneOptionPerLine(String file) throws IOException {
         var lines = Files.readAllLines(Path.of("src/main/resources/dev/weir/cli", file));
 
