@@ -19,6 +19,8 @@ import picocli.CommandLine.Command;
         },
         subcommands = {
             EverydayScenario.class,
+            CapacityScenario.class,
+            ReplayScenario.class,
             GrowthScenario.class,
             ProduceScenario.class,
             ConsumeScenario.class,

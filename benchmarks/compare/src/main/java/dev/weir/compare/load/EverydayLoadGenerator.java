@@ -72,15 +72,26 @@ public final class EverydayLoadGenerator implements AutoCloseable {
 
     /// Produces without measuring latency. The consumers may be behind afterwards.
     public void warmUp(Duration duration) {
-        produce(duration);
+        produce(duration, load.recordsPerSecond());
     }
 
     /// Produces, and returns the number of records that each group has received meanwhile.
     public long measure(Duration duration) {
         long before = received.get();
         measuredFromNs = System.nanoTime();
-        produce(duration);
+        produce(duration, load.recordsPerSecond());
         return (received.get() - before) / load.groups();
+    }
+
+    /// Produces at another rate than the load's, once the consumers have caught up, and returns the
+    /// 99th percentile of the latency of these records.
+    public double p99MsAt(int recordsPerSecond, Duration duration) {
+        awaitReceived();
+        latencyMicros.reset();
+        measuredFromNs = System.nanoTime();
+        produce(duration, recordsPerSecond);
+        awaitReceived();
+        return latencyMs(99);
     }
 
     /// Returns the number of records that have been sent.
@@ -109,16 +120,16 @@ public final class EverydayLoadGenerator implements AutoCloseable {
         return latencyMicros.getValueAtPercentile(percentile) / 1e3;
     }
 
-    private void produce(Duration duration) {
+    private void produce(Duration duration, int recordsPerSecond) {
         long startNs = System.nanoTime();
         long count = 0;
         for (long nowNs = startNs;
                 nowNs - startNs < duration.toNanos();
                 nowNs = System.nanoTime()) {
             long dueNs =
-                    load.recordsPerSecond() == EverydayLoad.UNLIMITED
+                    recordsPerSecond == EverydayLoad.UNLIMITED
                             ? nowNs
-                            : startNs + TimeUnit.SECONDS.toNanos(count) / load.recordsPerSecond();
+                            : startNs + TimeUnit.SECONDS.toNanos(count) / recordsPerSecond;
             if (dueNs - nowNs > 0) {
                 LockSupport.parkNanos(Math.max(dueNs - nowNs, PACING_NS));
             } else {
