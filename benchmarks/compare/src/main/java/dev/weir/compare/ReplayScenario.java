@@ -49,8 +49,10 @@ final class ReplayScenario implements Callable<Integer> {
     private static final String TOPIC = "replay";
     private static final String FLOOR = "floor";
     private static final int FETCH_REQUEST_BYTES = 100;
+    private static final BenchmarkMetric CPU =
+            new BenchmarkMetric("nodesCpuMsPerRequest", "CPU ms/request", 2);
     private static final List<BenchmarkMetric> METRICS =
-            List.of(EverydayResults.CORES, EverydayResults.P50, EverydayResults.P99);
+            List.of(CPU, EverydayResults.P50, EverydayResults.P99);
 
     /// @param consumers count the records, and end once they have all
     private record Target(
@@ -122,8 +124,10 @@ final class ReplayScenario implements Callable<Integer> {
         double cpuBefore = CpuTime.seconds(target.pids());
         var latencies = target.replay().run(Duration.ofSeconds(seconds));
         return Map.of(
-                EverydayResults.CORES,
-                (CpuTime.seconds(target.pids()) - cpuBefore) / seconds,
+                CPU,
+                (CpuTime.seconds(target.pids()) - cpuBefore)
+                        * 1e3
+                        / (seconds * RequestReplay.REQUESTS_PER_SECOND),
                 EverydayResults.P50,
                 latencies.getValueAtPercentile(50) / 1e3,
                 EverydayResults.P99,
