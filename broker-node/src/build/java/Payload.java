@@ -139,7 +139,7 @@ final class Payload {
     private static Map<String, byte[]> entriesOf(Path file) throws IOException {
         var entries = new TreeMap<String, byte[]>();
         // The classes of zstd-jni for Java 22 generate 300 method handles at their first use, which
-        // is a sixth of a node's start. Its other classes call the same library through JNI.
+        // slows a node's start by 7%. Its other classes call the same library through JNI.
         var version =
                 file.getFileName().toString().startsWith("zstd-jni-")
                         ? JarFile.baseVersion()
