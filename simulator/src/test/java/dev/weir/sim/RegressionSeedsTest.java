@@ -92,6 +92,13 @@ class RegressionSeedsTest {
         assertThat(SimulationScenario.TIERING.run(12898, false).violation()).isNull();
     }
 
+    /// In this seed, a quorum recovery returns to a state that ends within a local segment, and the
+    /// lost history has expired records by size.
+    @Test
+    void manifestThatExpiredRecordsBySizeIsAdoptedAfterARecovery() {
+        assertThat(SimulationScenario.TIERING.run(8007592, false).violation()).isNull();
+    }
+
     /// In this seed, a generation has more members than partitions.
     @Test
     void classicMemberWithoutPartitionsFollowsRebalances() {

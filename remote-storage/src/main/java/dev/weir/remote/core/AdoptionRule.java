@@ -197,6 +197,9 @@ public final class AdoptionRule {
         if (facts.hasGap()) {
             return false;
         }
+        if (RemoteRetention.hasReachedSizeLimit(facts, newer)) {
+            return false;
+        }
         long retained =
                 committed
                         .map(

@@ -60,6 +60,15 @@ public final class RemoteRetention {
                 && first.endOffset() <= facts.localRetainedOffset();
     }
 
+    /// Returns whether the size limit alone expires all records below a manifest that continues the
+    /// log. The committed state can understate the size, because the rest of a partly uploaded
+    /// segment does not count.
+    static boolean hasReachedSizeLimit(RemoteLogFacts facts, Manifest newer) {
+        long bytes = newer.sizeBytes() + facts.local().minBytesFrom(newer.endOffset());
+        return facts.settings().totalRetention().isReachedBy(bytes)
+                && newer.startOffset() <= facts.localRetainedOffset();
+    }
+
     /// Returns whether the whole remote log has expired, and so have later local records, which it
     /// keeps on the disk. This needs no manifest, so it works while the store is unavailable.
     static boolean blocksLocalRetention(RemoteLogFacts facts) {
