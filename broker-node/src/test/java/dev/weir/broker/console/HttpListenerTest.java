@@ -11,12 +11,16 @@ import dev.weir.broker.foundation.security.authn.AuthenticationService;
 import dev.weir.testkit.FreePorts;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 
+/// Runs alone, because a process that another test starts holds a copy of every socket until it
+/// executes its program. A node starts no processes.
+@Isolated
 class HttpListenerTest {
 
     private final InetSocketAddress address =
