@@ -268,6 +268,10 @@ final class HelpExampleScenario implements AutoCloseable {
         run("topic create orders-dlq --config errors.deadletterqueue.group.enable=true");
         run("group config shipping --config errors.deadletterqueue.topic.name=orders-dlq");
         run("queue reset-offsets shipping --topic orders --to-earliest");
+        if (page.name().equals("queue give-up")) {
+            // Only a record that the group has reached can be given up.
+            run("queue receive shipping --topic orders --max-records 1 --acknowledge release");
+        }
     }
 
     /// Starts a cluster that stands for a Kafka cluster, or whose files are read or backed up.
