@@ -155,7 +155,8 @@ class RequestCostTest {
                 .allMatch(each -> each.records().sizeInBytes() / VALUE.length() == 1);
     }
 
-    /// Returns the bytes that all other threads allocate during a request.
+    /// Returns the bytes that all other threads allocate during a request. Each request follows a
+    /// new record, because a fetch takes another path once the segment has been flushed.
     private static long allocatedBytes(Runnable request) {
         var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         LongSupplier others =
@@ -165,6 +166,7 @@ class RequestCostTest {
         return lowerQuartile(
                 LongStream.generate(
                                 () -> {
+                                    produce();
                                     long before = others.getAsLong();
                                     request.run();
                                     return others.getAsLong() - before;
