@@ -88,6 +88,7 @@ class PowerLossIT {
                         // This also keeps one outage from spanning several power losses, between
                         // which the cluster is rightly healthy.
                         load.awaitWritesToEveryPartition();
+                        load.awaitBacklog();
                     }
                     load.awaitMore(RECORDS_BEFORE);
                     load.stopAndVerify();
@@ -133,6 +134,7 @@ class PowerLossIT {
                     cutPowerOnce(machines, allNodes(cluster), load);
                     cluster.awaitInSync(client, "wide");
                     load.awaitWritesToEveryPartition();
+                    load.awaitBacklog();
                 }
                 load.stopAndVerify();
             }

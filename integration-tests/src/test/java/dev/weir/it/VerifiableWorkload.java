@@ -266,6 +266,15 @@ final class VerifiableWorkload implements AutoCloseable {
                 .until(() -> hasEveryPartitionAcknowledgedSince(sinceNs));
     }
 
+    /// Waits until the records that have been sent so far are acknowledged. Their delivery timeouts
+    /// then cannot run on into a further outage.
+    void awaitBacklog() {
+        long nowNs = System.nanoTime();
+        Await.await("the backlog is acknowledged; " + first(recorder.errors()))
+                .atMost(pace.timeout)
+                .until(() -> recorder.hasAcknowledgedAllSentBefore(nowNs));
+    }
+
     /// Returns whether every partition has acknowledged a record after `timeNs`, a value of
     /// [System#nanoTime].
     boolean hasEveryPartitionAcknowledgedSince(long timeNs) {

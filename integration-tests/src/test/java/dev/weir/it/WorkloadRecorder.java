@@ -154,6 +154,13 @@ final class WorkloadRecorder {
         return last != null && last.get() != 0 && last.get() - timeNs > 0;
     }
 
+    /// Returns whether all records that were sent before `timeNs` are acknowledged.
+    boolean hasAcknowledgedAllSentBefore(long timeNs) {
+        return sent.stream()
+                .filter(each -> each.sentNs - timeNs < 0)
+                .allMatch(each -> each.outcome instanceof Outcome.Acknowledged);
+    }
+
     long takeLongestGapMs() {
         return TimeUnit.NANOSECONDS.toMillis(longestGapNs.getAndSet(0));
     }
