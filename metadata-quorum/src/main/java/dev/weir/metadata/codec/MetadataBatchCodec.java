@@ -4,6 +4,7 @@ package dev.weir.metadata.codec;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 
+import dev.weir.common.feature.FeatureLevels;
 import dev.weir.metadata.MalformedMetadataException;
 import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataRecord;
@@ -12,6 +13,7 @@ import dev.weir.metadata.v1.Batch;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.zip.DeflaterInputStream;
 import java.util.zip.InflaterInputStream;
 
@@ -55,6 +57,30 @@ public final class MetadataBatchCodec {
             }
         } catch (IOException e) {
             throw new UncheckedIOException("failed to compress a metadata batch in memory", e);
+        }
+    }
+
+    /// Adds the time of its proposal to an encoded batch. Returns the batch unchanged if the
+    /// cluster may have nodes that cannot read the time, or if the batch has no room for it.
+    ///
+    /// @param featureLevel the committed feature level
+    /// @param timeMs in milliseconds since the Unix epoch
+    public static byte[] withTime(byte[] encoded, int featureLevel, long timeMs) {
+        // Protobuf merges concatenated messages.
+        var time = Batch.newBuilder().setTimeMs(timeMs).build().toByteString();
+        return featureLevel < FeatureLevels.LEVEL_14
+                        || encoded.length + time.size() > MetadataBatch.MAX_BYTES
+                ? encoded
+                : ByteString.copyFrom(encoded).concat(time).toByteArray();
+    }
+
+    /// Returns the time that [#withTime] has added to a valid batch, or empty if it has none.
+    public static OptionalLong timeMs(byte[] encoded) {
+        try {
+            long timeMs = Batch.parseFrom(encoded).getTimeMs();
+            return timeMs == 0 ? OptionalLong.empty() : OptionalLong.of(timeMs);
+        } catch (IOException e) {
+            throw new MalformedMetadataException("a metadata batch is truncated or corrupt", e);
         }
     }
 

@@ -92,6 +92,9 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
     /// The offset of the newest image passed to the controller.
     private volatile long offset;
 
+    /// The feature level of that image. Used only by the loop.
+    private int featureLevel;
+
     private volatile LongSupplier networkStallMs = () -> 0;
     private volatile Set<Integer> successors = Set.of();
     private volatile IdentityProbe identityProbe;
@@ -206,6 +209,7 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
         mailbox.add(
                 () -> {
                     offset = applied.offset();
+                    featureLevel = applied.featureLevel();
                     handle(new ControllerEvent.BecameLeader(term, applied));
                     var handler = rollbackHandler;
                     if (handler != null) {
@@ -234,8 +238,9 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
         if (isLeading) {
             mailbox.add(
                     () -> {
-                        if (result instanceof ApplyResult.Applied) {
+                        if (result instanceof ApplyResult.Applied applied) {
                             offset = index;
+                            featureLevel = applied.image().featureLevel();
                         }
                         handle(new ControllerEvent.EntryApplied(term, index, batch, result));
                     });
@@ -420,7 +425,7 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
     private void propose(ControllerEffect.Propose propose) {
         var batch = propose.batch();
         metadataLog()
-                .propose(propose.encoded())
+                .propose(propose.encodedAt(featureLevel, System.currentTimeMillis()))
                 .thenAccept(
                         outcome -> {
                             switch (outcome) {

@@ -181,7 +181,9 @@ public final class FileMetadataHistory implements MetadataHistory, AutoCloseable
             return;
         }
         writeMerged();
-        activeFile().append(index, term, clock.wallMs(), batch);
+        // After a crash or an absence, a node applies a batch long after the change was made.
+        long timeMs = MetadataBatchCodec.timeMs(batch).orElseGet(clock::wallMs);
+        activeFile().append(index, term, timeMs, batch);
         latestOffset = index;
         rollIfDue(after);
     }

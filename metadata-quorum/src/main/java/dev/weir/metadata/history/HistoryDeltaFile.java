@@ -26,7 +26,7 @@ import java.util.zip.CRC32C;
 /// |      4 |    4 | `crc`    | CRC-32C of the bytes that `length` counts           |
 /// |      8 |    8 | `index`  | metadata offset of the batch; increasing            |
 /// |     16 |    8 | `term`   | Raft term of its log entry                          |
-/// |     24 |    8 | `timeMs` | wall-clock time at which this node applied it       |
+/// |     24 |    8 | `timeMs` | when it was proposed, or else applied by this node  |
 /// |     32 |    … | batch    | the encoded batch, as proposed                      |
 ///
 /// The first record that is incomplete or fails its checksum is treated as a torn write and marks

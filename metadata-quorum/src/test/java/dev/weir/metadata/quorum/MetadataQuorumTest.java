@@ -16,6 +16,7 @@ import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.watch.ImageWatchEvent;
 
+import org.apache.ratis.util.FileUtils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -30,6 +31,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
@@ -103,6 +105,26 @@ class MetadataQuorumTest {
         assertThat(third.topics()).containsExactly("a", "b");
         assertThat(third.quorum().history().imageAt(before.offset()))
                 .isEqualTo(new ImageLookupResult.Found(before));
+    }
+
+    @Test
+    void changeKeepsItsTimeWhenALostHistoryIsReplayed() throws IOException {
+        var first = start(directory).withBroker();
+        long offset = first.createTopic("a");
+        long timeMs = timeOfChange(first, offset);
+        var killed = kill(first);
+        FileUtils.deleteFully(killed.resolve("history"));
+
+        var second = start(killed);
+
+        assertThat(timeOfChange(second, offset)).isEqualTo(timeMs);
+    }
+
+    private static long timeOfChange(QuorumTestNode node, long offset) {
+        return node.quorum()
+                .history()
+                .changes(offset + 1, 1, change -> Optional.of(change.timeMs()))
+                .getFirst();
     }
 
     @Test

@@ -106,6 +106,20 @@ class MetadataBatchFormatTest {
     }
 
     @Test
+    void timeIsAddedOnlyFromLevel14AndWithinTheSizeLimit() {
+        var encoded = MetadataBatchCodec.encode(EVERYTHING);
+        var full = new byte[MetadataBatch.MAX_BYTES];
+
+        var timed = MetadataBatchCodec.withTime(encoded, 14, 1_234);
+
+        assertThat(MetadataBatchCodec.timeMs(timed)).hasValue(1_234);
+        assertThat(MetadataBatchCodec.decode(timed)).isEqualTo(EVERYTHING);
+        assertThat(MetadataBatchCodec.timeMs(encoded)).isEmpty();
+        assertThat(MetadataBatchCodec.withTime(encoded, 13, 1_234)).isEqualTo(encoded);
+        assertThat(MetadataBatchCodec.withTime(full, 14, 1_234)).isEqualTo(full);
+    }
+
+    @Test
     void rejectsUnknownFields() {
         // Given: field 15, a varint
         var body =

@@ -2,6 +2,7 @@
 package dev.weir.metadata.controller.core;
 
 import dev.weir.common.Endpoint;
+import dev.weir.metadata.codec.MetadataBatchCodec;
 import dev.weir.metadata.record.MetadataBatch;
 
 import java.util.Arrays;
@@ -21,6 +22,11 @@ public sealed interface ControllerEffect {
             "ArrayRecordComponent") // The array is passed on once, and equals and hashCode compare
     // its contents.
     record Propose(long term, MetadataBatch batch, byte[] encoded) implements ControllerEffect {
+
+        /// Returns the entry to append; see [MetadataBatchCodec#withTime].
+        public byte[] encodedAt(int featureLevel, long wallMs) {
+            return MetadataBatchCodec.withTime(encoded, featureLevel, wallMs);
+        }
 
         @Override
         public boolean equals(Object other) {
