@@ -65,6 +65,10 @@ class TimelineMismatchTest {
         cluster.start(1, 2, 3);
         createTopic("shared", 3);
         produce("shared", "before");
+        if (movesReplicasAside) {
+            // Stores the recovery point, by which the node later notices that the log is missing.
+            cluster.member(1).restart();
+        }
         operator.awaitHealthyExceptFor("TOO_FEW_VOTERS");
         var snapshot = copy(operator.dataDir(1));
         createTopic("orders", 3);
@@ -88,6 +92,14 @@ class TimelineMismatchTest {
         cluster.start(1, 2, 3);
 
         awaitHealth("ORPHANED_PARTITIONS");
+        if (movesReplicasAside) {
+            CliRunResult.await(
+                    () -> operator.runOn(1, "topic salvage --all"),
+                    out -> out.contains("shared-0 can be salvaged"));
+            assertThat(operator.runOn(1, "topic salvage --all --execute").succeeded())
+                    .contains("shared-0 was salvaged")
+                    .doesNotContain("lost: ");
+        }
         awaitRecords("shared", "before", "after");
         assertThat(storedRecords(2)).contains("orphaned");
         assertThat(storedRecords(3)).contains("orphaned");
