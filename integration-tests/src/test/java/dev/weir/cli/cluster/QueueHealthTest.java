@@ -78,6 +78,23 @@ class QueueHealthTest {
         }
     }
 
+    @Test
+    void newCoordinatorIsNeverHealthyWithABacklog() {
+        try (var cluster = TestCluster.builder(directory).start()) {
+            cluster.createTopic("jobs", 1);
+            produce(cluster, System.currentTimeMillis() - Duration.ofHours(1).toMillis());
+            weir(cluster, 1, "queue receive mail --topic jobs --max-records 1").succeeded();
+
+            cluster.member(1).restart();
+
+            var firstVerdict =
+                    CliRunResult.await(
+                            () -> weir(cluster, 1, "cluster health"),
+                            out -> out.startsWith("healthy") || out.contains("GROUP_LAGGING"));
+            assertThat(firstVerdict).contains("Share group mail cannot keep up");
+        }
+    }
+
     private static void produce(TestCluster cluster, long timestampMs) {
         Map<String, Object> config = Map.of("bootstrap.servers", cluster.bootstrap());
         try (var producer =

@@ -107,7 +107,7 @@ final class ShareWiring {
 
     ShareGroupReporter reporter() {
         return new ShareGroupReporter(
-                dependencies.groups(), dependencies.metadata()::image, monitor::problemCodes);
+                dependencies.groups(), dependencies.metadata()::image, monitor);
     }
 
     ShareCoordinator coordinator() {

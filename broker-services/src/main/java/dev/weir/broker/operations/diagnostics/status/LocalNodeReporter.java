@@ -75,7 +75,7 @@ public record LocalNodeReporter(
     private NodeReport report(
             List<CompletableFuture<Optional<LedPartition>>> ledPartitions,
             CompletableFuture<Optional<List<GroupSnapshot>>> coordinated,
-            CompletableFuture<Optional<List<GroupReport>>> shares,
+            CompletableFuture<Optional<List<ShareGroupReporter.Entry>>> shares,
             List<Directory> directories) {
         var completed = ledPartitions.stream().filter(LocalNodeReporter::hasSucceeded).toList();
         var snapshots = coordinated.getNow(Optional.empty());
@@ -83,7 +83,8 @@ public record LocalNodeReporter(
         var reports =
                 Stream.concat(
                         snapshots.orElse(List.of()).stream().map(LocalNodeReporter::group),
-                        shareReports.orElse(List.of()).stream());
+                        shareReports.orElse(List.of()).stream()
+                                .map(ShareGroupReporter.Entry::report));
         return new NodeReport(
                 nodeId,
                 processInfo(directories),
@@ -92,7 +93,9 @@ public record LocalNodeReporter(
                 reports.toList(),
                 completed.size() == ledPartitions.size()
                         && snapshots.isPresent()
-                        && shareReports.isPresent());
+                        && shareReports.isPresent()
+                        && shareReports.get().stream()
+                                .allMatch(ShareGroupReporter.Entry::isMeasured));
     }
 
     private static boolean hasSucceeded(CompletableFuture<?> future) {

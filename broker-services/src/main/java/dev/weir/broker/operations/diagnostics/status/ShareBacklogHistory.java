@@ -15,6 +15,9 @@ import java.util.Set;
 /// reads a partition only while it has work to deliver there. Not thread-safe.
 final class ShareBacklogHistory {
 
+    private static final long LEADER_WAIT_MS = 30_000;
+
+    private final long createdMs;
     private final Set<ShareProblem> problems = EnumSet.noneOf(ShareProblem.class);
     private LagTrend trend = LagTrend.NONE;
     private long lastActiveMs;
@@ -23,11 +26,19 @@ final class ShareBacklogHistory {
     /// The sum of the end offsets when the group was last active; -1 if unknown.
     private long endsWhenActive = -1;
 
+    private boolean hasHeardAllLeaders;
     private long removed;
     private long removalReportedUntilMs = Long.MIN_VALUE;
 
     ShareBacklogHistory(long nowMs) {
+        createdMs = nowMs;
         lastActiveMs = nowMs;
+    }
+
+    /// Returns whether [#problems] covers all partitions. A leader that stays silent for 30 seconds
+    /// is not awaited, because it has a finding of its own.
+    boolean isMeasured(long nowMs) {
+        return hasHeardAllLeaders || nowMs - createdMs >= LEADER_WAIT_MS;
     }
 
     Set<ShareProblem> problems() {
@@ -44,6 +55,7 @@ final class ShareBacklogHistory {
             problems.remove(ShareProblem.WITHOUT_MEMBERS);
         }
         finished = sums.finished;
+        hasHeardAllLeaders |= sums.hasAllEnds;
         if (sums.removed > removed) {
             removalReportedUntilMs = nowMs + ShareProblemTracker.REMOVAL_REPORTED_MS;
         }
@@ -79,6 +91,7 @@ final class ShareBacklogHistory {
         long lag;
         long lagMs;
         int partitionsHash;
+        boolean hasAllEnds = true;
         boolean isComplete = true;
 
         Sums(ShareGroupDetails details, long wallMs) {
@@ -91,7 +104,8 @@ final class ShareBacklogHistory {
                 boolean isCounted = members.isEmpty() || subscribed.contains(partition.topic());
                 var backlog = details.backlogs().get(partition.id());
                 if (backlog == null) {
-                    isComplete &= partition.nextOffset() < 0;
+                    hasAllEnds &= partition.nextOffset() < 0;
+                    isComplete &= hasAllEnds;
                     continue;
                 }
                 ends += backlog.endOffset();

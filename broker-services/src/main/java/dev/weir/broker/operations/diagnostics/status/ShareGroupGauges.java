@@ -12,10 +12,8 @@ import dev.weir.broker.service.share.model.ShareAdminService;
 import dev.weir.broker.service.share.model.ShareGroupDetails;
 import dev.weir.time.Clock;
 
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
@@ -46,7 +44,6 @@ final class ShareGroupGauges {
     /// Empty while unknown.
     private volatile Optional<List<ShareGroupSnapshot>> sample = Optional.of(List.of());
 
-    private Set<String> knownGroups = Set.of();
     private volatile Lag lag = Lag.UNKNOWN;
     private volatile long nextLagMs = Long.MIN_VALUE;
 
@@ -112,24 +109,23 @@ final class ShareGroupGauges {
 
     void update(List<ShareGroupSnapshot> groups) {
         sample = Optional.of(groups);
-        var names = groups.stream().map(ShareGroupSnapshot::name).toList();
-        var added = names.stream().filter(name -> !knownGroups.contains(name)).toList();
-        knownGroups = new HashSet<>(names);
         if (groups.isEmpty()) {
             lag = Lag.UNKNOWN;
         } else if (Clock.SYSTEM.monotonicMs() >= nextLagMs) {
             nextLagMs = Long.MAX_VALUE;
             var _ =
-                    measure(names)
+                    measure(groups.stream().map(ShareGroupSnapshot::name).toList())
                             .whenComplete(
                                     (measured, failure) -> {
                                         lag = failure == null ? measured : Lag.UNKNOWN;
                                         nextLagMs = Clock.SYSTEM.monotonicMs() + LAG_PERIOD_MS;
                                     });
-        } else {
-            // Until a group that has moved here is measured, no node reports its backlog.
-            var _ = measure(added);
         }
+    }
+
+    /// Measures groups outside the period, without changing the metrics. Never fails.
+    CompletableFuture<Void> measureNow(List<String> groups) {
+        return measure(groups).thenAccept(_ -> {});
     }
 
     private CompletableFuture<Lag> measure(List<String> groups) {

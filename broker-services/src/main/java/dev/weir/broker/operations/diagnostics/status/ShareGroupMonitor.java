@@ -23,8 +23,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -53,6 +55,12 @@ public final class ShareGroupMonitor implements ImageListener {
     /// Replaced only by the timer thread, which also runs the tracker.
     private volatile Map<ShareProblem, SortedSet<String>> reported = Map.of();
 
+    /// Replaced after `reported`.
+    private volatile Set<String> measured = Set.of();
+
+    /// The latest run of [#measure]. Used only by the timer thread.
+    private CompletableFuture<Void> measuring = CompletableFuture.completedFuture(null);
+
     /// Registers the metrics.
     public ShareGroupMonitor(
             int nodeId,
@@ -76,11 +84,35 @@ public final class ShareGroupMonitor implements ImageListener {
     }
 
     /// Returns the names of the health codes under which a group is currently reported.
-    public List<String> problemCodes(String group) {
+    List<String> problemCodes(String group) {
         return reported.entrySet().stream()
                 .filter(each -> each.getValue().contains(group))
                 .map(each -> each.getKey().code().name())
                 .toList();
+    }
+
+    /// Returns whether a later call of [#problemCodes] covers the group. It does not at first for a
+    /// group that is new or has moved to this node.
+    boolean isMeasured(String group) {
+        return measured.contains(group);
+    }
+
+    /// Measures groups without waiting for the next sample. While an earlier call is running, only
+    /// waits for that one. The result never fails, and may not complete during a shutdown.
+    CompletableFuture<Void> measure(List<String> groups) {
+        return CompletableFuture.completedFuture(groups)
+                .thenComposeAsync(this::startMeasuring, this::runOnTimer);
+    }
+
+    private CompletableFuture<Void> startMeasuring(List<String> groups) {
+        if (measuring.isDone()) {
+            measuring =
+                    gauges.measureNow(groups)
+                            .thenCompose(_ -> readGroups())
+                            .thenAcceptAsync(
+                                    all -> all.ifPresent(this::evaluate), this::runOnTimer);
+        }
+        return measuring;
     }
 
     @Override
@@ -104,16 +136,16 @@ public final class ShareGroupMonitor implements ImageListener {
     private void sample() {
         hasActivity = false;
         var _ =
-                coordinator
-                        .shareGroups(ResourceOwner.SYSTEM, _ -> true, group -> group)
-                        .exceptionally(_ -> Optional.empty())
-                        .thenAccept(
-                                groups ->
-                                        schedule(
-                                                0,
-                                                () ->
-                                                        groups.ifPresentOrElse(
-                                                                this::onSample, this::onLoading)));
+                readGroups()
+                        .thenAcceptAsync(
+                                groups -> groups.ifPresentOrElse(this::onSample, this::onLoading),
+                                this::runOnTimer);
+    }
+
+    private CompletableFuture<Optional<List<ShareGroupSnapshot>>> readGroups() {
+        return coordinator
+                .shareGroups(ResourceOwner.SYSTEM, _ -> true, group -> group)
+                .exceptionally(_ -> Optional.empty());
     }
 
     /// The reported problems stay, because nothing shows that they have ended.
@@ -124,7 +156,7 @@ public final class ShareGroupMonitor implements ImageListener {
 
     private void onSample(List<ShareGroupSnapshot> groups) {
         gauges.update(groups);
-        report(tracker.update(groups, Clock.SYSTEM.monotonicMs(), System.currentTimeMillis()));
+        evaluate(groups);
         if (!groups.isEmpty()) {
             schedule(PERIOD_MS, this::sample);
             return;
@@ -136,11 +168,16 @@ public final class ShareGroupMonitor implements ImageListener {
     }
 
     private void onBacklog(ShareGroupDetails details) {
-        schedule(
-                0,
+        runOnTimer(
                 () ->
                         tracker.onBacklog(
                                 details, Clock.SYSTEM.monotonicMs(), System.currentTimeMillis()));
+    }
+
+    private void evaluate(List<ShareGroupSnapshot> groups) {
+        long nowMs = Clock.SYSTEM.monotonicMs();
+        report(tracker.update(groups, nowMs, System.currentTimeMillis()));
+        measured = tracker.measuredGroups(nowMs);
     }
 
     private void report(Map<ShareProblem, SortedSet<String>> found) {
@@ -157,6 +194,10 @@ public final class ShareGroupMonitor implements ImageListener {
                     }
                 });
         reported = found;
+    }
+
+    private void runOnTimer(Runnable task) {
+        schedule(0, task);
     }
 
     private void schedule(long delayMs, Runnable task) {

@@ -21,23 +21,50 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /// Describes the share groups that this node coordinates for its status report, so that searches
 /// list them with the consumer groups. A start offset takes the place of a committed offset.
 /// Thread-safe; never blocks.
-///
-/// @param problemCodes see [ShareGroupMonitor#problemCodes]
 public record ShareGroupReporter(
-        GroupCoordinator coordinator,
-        Supplier<ClusterImage> image,
-        Function<String, List<String>> problemCodes) {
+        GroupCoordinator coordinator, Supplier<ClusterImage> image, ShareGroupMonitor monitor) {
 
-    /// Returns the reports of all groups, or empty while some are still loading.
-    CompletableFuture<Optional<List<GroupReport>>> reports() {
-        return coordinator.shareGroups(ResourceOwner.SYSTEM, _ -> true, this::report);
+    /// Shorter than the time for the node's whole report.
+    private static final long MEASURE_TIMEOUT_MS = 1_000;
+
+    /// A group's report.
+    ///
+    /// @param isMeasured false if the group may have problems that the report lacks
+    record Entry(GroupReport report, boolean isMeasured) {}
+
+    /// Returns the reports of all groups, or empty while some are still loading. A group that has
+    /// just appeared is measured first, or it would pass for one without problems.
+    CompletableFuture<Optional<List<Entry>>> reports() {
+        return read().thenCompose(this::withMeasurements);
+    }
+
+    private CompletableFuture<Optional<List<Entry>>> withMeasurements(Optional<List<Entry>> all) {
+        var unmeasured =
+                all.orElse(List.of()).stream()
+                        .filter(each -> !each.isMeasured())
+                        .map(each -> each.report().summary().group())
+                        .toList();
+        return unmeasured.isEmpty()
+                ? CompletableFuture.completedFuture(all)
+                : monitor.measure(unmeasured)
+                        .completeOnTimeout(null, MEASURE_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                        .thenCompose(_ -> read());
+    }
+
+    private CompletableFuture<Optional<List<Entry>>> read() {
+        return coordinator.shareGroups(ResourceOwner.SYSTEM, _ -> true, this::entry);
+    }
+
+    private Entry entry(ShareGroupSnapshot group) {
+        boolean isMeasured = monitor.isMeasured(group.name());
+        return new Entry(report(group), isMeasured);
     }
 
     private GroupReport report(ShareGroupSnapshot group) {
@@ -56,7 +83,7 @@ public record ShareGroupReporter(
                 firstUnstartedPartitions(group, offsets.keySet()),
                 Map.of(),
                 0,
-                Optional.of(ShareProgress.of(group, problemCodes.apply(group.name()))));
+                Optional.of(ShareProgress.of(group, monitor.problemCodes(group.name()))));
     }
 
     /// Returns the first partition of each topic in which the group has not started. One is enough

@@ -11,6 +11,7 @@ import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -87,6 +88,14 @@ final class ShareProblemTracker {
                 .retainAll(
                         groups.stream().map(ShareGroupSnapshot::name).collect(Collectors.toSet()));
         return found;
+    }
+
+    /// Returns the groups whose backlog is known.
+    Set<String> measuredGroups(long nowMs) {
+        return backlogs.entrySet().stream()
+                .filter(each -> each.getValue().isMeasured(nowMs))
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toSet());
     }
 
     private static boolean isRecent(long lossMs, long wallMs) {

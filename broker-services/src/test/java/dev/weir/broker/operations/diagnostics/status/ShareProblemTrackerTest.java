@@ -100,6 +100,19 @@ class ShareProblemTrackerTest {
     }
 
     @Test
+    void groupIsMeasuredOnceItsLeadersHaveAnsweredOrAfterThirtySeconds() {
+        sample(0, Limit.NONE, 0, 0);
+        assertThat(tracker.measuredGroups(0)).isEmpty();
+
+        measure(0, true, Optional.empty());
+        assertThat(tracker.measuredGroups(29_999)).isEmpty();
+        assertThat(tracker.measuredGroups(30_000)).containsExactly("workers");
+
+        measure(1_000, true, backlog(0, 200));
+        assertThat(tracker.measuredGroups(1_000)).containsExactly("workers");
+    }
+
+    @Test
     void newRecordsWithoutMembersAreReportedForADay() {
         assertThat(measure(0, true, backlog(0, 200))).isEmpty();
         assertThat(measure(60_000, false, backlog(0, 200))).isEmpty();
