@@ -99,12 +99,16 @@ class TimelineMismatchTest {
             assertThat(operator.runOn(1, "topic salvage --all --execute").succeeded())
                     .contains("shared-0 was salvaged")
                     .doesNotContain("lost: ");
+            // A salvage replaces the log, and the followers keep their old copies.
+            awaitHealth("RECORDS_QUARANTINED: Node 2");
+            awaitHealth("RECORDS_QUARANTINED: Node 3");
         }
         awaitRecords("shared", "before", "after");
         assertThat(storedRecords(2)).contains("orphaned");
         assertThat(storedRecords(3)).contains("orphaned");
-        assertThat(operator.runOn(1, "cluster health").out())
-                .doesNotContain("TIMELINE_MISMATCH", "RECORDS_QUARANTINED");
+        var health = operator.runOn(1, "cluster health").out();
+        assertThat(health).doesNotContain("TIMELINE_MISMATCH");
+        assertThat(health.contains("RECORDS_QUARANTINED")).as(health).isEqualTo(movesReplicasAside);
     }
 
     /// Both histories write one record at offset 1, after the same leader changes.
