@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 import java.io.File;
 import java.io.IOException;
@@ -36,6 +37,7 @@ import java.util.stream.Stream;
 /// `-Dweir.it.partitions=100` that of the partitions, and `-Dweir.it.rate=2000` that of the records
 /// per second. `-Dweir.it.seed=N` chooses other times and nodes.
 @Tag("chaos")
+@Isolated("keeps two cores busy")
 @Timeout(value = 3, unit = TimeUnit.HOURS)
 class PowerLossIT {
 

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.Logger;
 
 import java.io.File;
@@ -39,6 +40,7 @@ import java.util.stream.IntStream;
 /// The franz-go client takes part only if the environment variable `WEIR_TEST_FRANZ_GO` is `true`,
 /// because it needs Go 1.25 and Go's module proxy.
 @Tag("upgrade")
+@Isolated("keeps two cores busy")
 class TransactionalUpgradeIT {
     private static final Path SOURCES = Path.of("src/test/clients");
     private static final Path OLD_KAFKA_CLIENT =
