@@ -33,6 +33,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -47,6 +48,9 @@ import java.util.function.Function;
 
 /// Tests the Java client over a throttled link on which one record takes several seconds. The
 /// client's liveness probes and any new connections are queued behind that record.
+///
+/// The link runs in this JVM, so the garbage collections of other tests would lengthen its stalls.
+@Isolated
 @Tag("services")
 class SlowClientLinkTest {
 
