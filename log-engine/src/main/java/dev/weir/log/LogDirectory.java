@@ -7,6 +7,7 @@ import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.FailStopDisk;
 import dev.weir.log.disk.PooledDisk;
+import dev.weir.log.disk.WriteBehindDisk;
 import dev.weir.log.disk.WritePriority;
 import dev.weir.log.error.LogException;
 import dev.weir.log.journal.Journal;
@@ -161,7 +162,10 @@ public final class LogDirectory implements AutoCloseable {
             LongSupplier nonces,
             long nowMs) {
         var failures = new DirectoryFailureReporter(disk, path, background);
-        var failStop = new FailStopDisk(disk, failures::onFailure, failures::onUnreadable);
+        var buffering =
+                new WriteBehindDisk(
+                        disk, config.journal().writeBehindBytes(), config.maxWriteBehindBytes());
+        var failStop = new FailStopDisk(buffering, failures::onFailure, failures::onUnreadable);
         var directory = new LogDirectory(failStop, path, config, background, nonces);
         // An earlier failure cannot have lost data.
         failures.beginMarking();

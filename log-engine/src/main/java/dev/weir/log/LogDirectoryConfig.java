@@ -104,6 +104,11 @@ public record LogDirectoryConfig(
                 journal);
     }
 
+    /// Returns the heap for appends that are not yet written to their segments, in bytes.
+    long maxWriteBehindBytes() {
+        return maxSegmentHeapBytes / 2;
+    }
+
     /// Returns a copy with a different [#journal].
     public LogDirectoryConfig withJournal(JournalConfig newJournal) {
         return new LogDirectoryConfig(

@@ -166,6 +166,25 @@ public final class PartitionLog implements AutoCloseable {
         log.updateConfig(newConfig);
     }
 
+    /// Sets whether the following small appends may stay on the heap until their segment is
+    /// flushed. Reads find them, but a crash of the process loses them until they are durable. Off
+    /// at first. An append without it also writes all earlier ones.
+    public void setWriteBehind(boolean isAllowed) {
+        log.setWriteBehind(isAllowed);
+    }
+
+    /// Returns whether [#drain] may have anything to write.
+    public boolean mayHaveBufferedAppends() {
+        return log.segments().last().filter(LogSegment::mayHaveBufferedAppends).isPresent();
+    }
+
+    /// Writes the appends that are only on the heap to their segment, without a flush.
+    ///
+    /// @return `false` if the disk has failed, which the next append or flush reports
+    public boolean drain() {
+        return log.segments().last().map(LogSegment::drain).orElse(true);
+    }
+
     /// Appends one batch as the leader, assigning the log end offset as its base offset.
     ///
     /// @param batch exactly one batch, between position and limit, that `BatchValidator` has

@@ -85,6 +85,7 @@ final class SegmentedLog {
     private long generation;
 
     private @Nullable LogFlush flushInFlight;
+    private boolean mayWriteBehind;
 
     /// The segment of the last flush if that went to the journal. It is set before the durable end
     /// offset rises.
@@ -214,6 +215,10 @@ final class SegmentedLog {
 
     // Appending
 
+    void setWriteBehind(boolean isAllowed) {
+        mayWriteBehind = isAllowed;
+    }
+
     /// Assigns offsets and the leader epoch to the batches, one in each buffer, and appends them.
     AppendResult appendAsLeader(
             List<ByteBuffer> batches, List<ProducerOwner> writers, int leaderEpoch, long nowMs) {
@@ -334,7 +339,7 @@ final class SegmentedLog {
         var rolled = maybeRoll(bytes, nowMs);
         var active = segments.last().orElseThrow();
         try {
-            active.append(buffers, bytes, newEndOffset, priority);
+            active.append(buffers, bytes, newEndOffset, priority, mayWriteBehind);
         } catch (LogException e) {
             if (!LogWritabilityState.isRetriable(e)) {
                 throw lifecycle.fail(e);

@@ -74,6 +74,7 @@ class CrashPointTest {
         var small = crashAtEveryOperation(LogCrashWorkload.SMALL_SEGMENTS, 1);
 
         assertThat(large.journaledFlushes + small.journaledFlushes).isGreaterThan(15);
+        assertThat(large.bufferedSteps + small.bufferedSteps).isGreaterThan(15);
     }
 
     private LogCrashWorkload crashAtEveryOperation(LogConfig logConfig, long seed) {

@@ -62,6 +62,7 @@ final class LogCrashWorkload {
     int removals;
     int rolls;
     int journaledFlushes;
+    int bufferedSteps;
 
     private final Disk disk;
     private final LogConfig config;
@@ -110,6 +111,7 @@ final class LogCrashWorkload {
 
     void step() {
         directory.journal().checkpoint();
+        log.setWriteBehind(model.end() % 7 != 0);
         var draw = random.nextInt(100);
         if (draw < 38) {
             append(1);
@@ -138,6 +140,7 @@ final class LogCrashWorkload {
         } else {
             restart();
         }
+        bufferedSteps += log.mayHaveBufferedAppends() ? 1 : 0;
         assertThat(log.logEndOffset()).isEqualTo(model.end());
         assertThat(log.durableEndOffset()).isEqualTo(model.durableEnd());
     }

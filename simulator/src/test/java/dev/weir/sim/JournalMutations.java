@@ -11,6 +11,24 @@ final class JournalMutations {
     static final List<Mutation> QUICK =
             List.of(
                     inLog(
+                            "a segment is flushed without its buffered appends",
+                            "LOST RECOVERY CONTENT ALARM",
+                            "disk/WriteBehindDisk",
+                            "drain(); file.flush();",
+                            "file.flush();"),
+                    inLog(
+                            "a read ignores the buffered appends",
+                            "CONTENT BROKEN",
+                            "disk/WriteBehindDisk",
+                            "position + destination.remaining() > start",
+                            "false"),
+                    inLog(
+                            "a mapping is read without the buffered appends",
+                            "CONTENT",
+                            "segment/SegmentReader",
+                            "segment.file().drain();",
+                            ""),
+                    inLog(
                                     "the recovery point includes journaled records",
                                     "RECOVERY",
                                     "SegmentedLog",

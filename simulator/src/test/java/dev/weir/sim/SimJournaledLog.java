@@ -161,6 +161,7 @@ final class SimJournaledLog {
         // An earlier append may have failed.
         records.subList((int) log().logEndOffset(), records.size()).clear();
         records.add(record);
+        log().setWriteBehind(lastValue % 7 != 0);
         log().append(builder.build(), leaderEpoch, 0);
     }
 

@@ -143,8 +143,8 @@ public record MemoryLimits(long heapBytes, long unitBytes) {
         return Runtime.getRuntime().maxMemory() / KEY_WINDOWS_DIVISOR;
     }
 
-    /// Returns the limit for log segments. Their indexes get the same amount again. Both are part
-    /// of [Share#NODE].
+    /// Returns the limit for log segments. Their indexes get the same amount again, and their
+    /// buffered appends half of it. All are part of [Share#NODE].
     public static long segmentBytes() {
         return Runtime.getRuntime().maxMemory() / SEGMENTS_DIVISOR;
     }

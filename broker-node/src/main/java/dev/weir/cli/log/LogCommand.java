@@ -50,8 +50,8 @@ public final class LogCommand extends Subcommand.Group {
     static String journalWarning(Path dataDirectory) {
         return "warning: "
                 + dataDirectory
-                + " has a journal, because its node is running or has crashed. After a power loss,"
-                + " the segments lack their latest records until the node has started again.";
+                + " has a journal, because its node is running or has crashed. The segments may"
+                + " lack their latest records until the node has been stopped cleanly.";
     }
 
     /// The base class of `dump` and `verify`, which scan segment files.

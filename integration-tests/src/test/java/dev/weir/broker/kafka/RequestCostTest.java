@@ -78,6 +78,8 @@ class RequestCostTest {
         }
         client = new RawKafkaClient(cluster.node(1).port());
         await("all partitions accept records").untilAsserted(RequestCostTest::produce);
+        // The first 64 KiB of a segment are written at once.
+        IntStream.range(0, REQUESTS).forEach(_ -> produce());
     }
 
     @AfterAll
@@ -92,11 +94,10 @@ class RequestCostTest {
         assertThat(calls(TURN, RequestCostTest::produce))
                 .as("mailbox turns")
                 .isBetween(1L, 8L * PARTITIONS);
-        // Each replica writes each batch to its segment, and all of them to its journal, at once
-        // or in two parts.
+        // Each replica writes the batches to its journal, at once or in two parts.
         assertThat(calls(FILE_WRITE, RequestCostTest::produce))
                 .as("file writes")
-                .isBetween(1L, REPLICAS * (PARTITIONS + 2L));
+                .isBetween(1L, REPLICAS * 2L);
         assertThat(allocatedBytes(RequestCostTest::produce)).as("bytes").isBetween(1L, 220_000L);
     }
 

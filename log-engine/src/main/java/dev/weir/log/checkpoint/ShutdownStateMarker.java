@@ -89,7 +89,7 @@ public final class ShutdownStateMarker {
         NEVER_RAN,
         /// The process shut down after flushing everything.
         CLEAN,
-        /// The process crashed without a reboot, so its writes are still in the page cache.
+        /// The process crashed without a reboot, so its file writes are still in the page cache.
         PROCESS_CRASH,
         /// The machine was rebooted or the marker is not trustworthy, so unflushed writes may be
         /// lost.

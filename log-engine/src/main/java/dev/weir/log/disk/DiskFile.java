@@ -45,6 +45,19 @@ public interface DiskFile extends AutoCloseable {
     /// @param sources the data; each buffer's position is advanced to its limit
     void write(long position, ByteBuffer... sources);
 
+    /// Like [#write], but a [WriteBehindDisk] may keep the array and write it later. A crash of the
+    /// process can then lose the bytes until [#flush], and mappings see them only after [#drain].
+    ///
+    /// @param bytes must not be changed afterwards
+    /// @return whether the write was buffered
+    default boolean writeBehind(long position, byte[] bytes) {
+        write(position, ByteBuffer.wrap(bytes));
+        return false;
+    }
+
+    /// Writes what [#writeBehind] has buffered. Any thread may call it.
+    default void drain() {}
+
     /// Reads until the destination is full or the end of the file is reached.
     ///
     /// @param position the byte position to read from

@@ -254,15 +254,32 @@ public final class FailStopDisk implements Disk {
 
         @Override
         public void write(long position, ByteBuffer... sources) {
-            // The same as mutate(), whose two lambdas would be allocated for every append.
+            mutate(path(), "write", () -> file.write(position, sources));
+        }
+
+        @Override
+        public boolean writeBehind(long position, byte[] bytes) {
+            // The same as mutate(), whose lambda would be allocated for every small append.
             var path = path();
             checkNotFailed(path, "write");
+            boolean isBuffered;
             try {
-                file.write(position, sources);
+                isBuffered = file.writeBehind(position, bytes);
             } catch (LogException.DiskFailedException e) {
                 throw stop(e);
             }
             checkNotFailed(path, "write");
+            return isBuffered;
+        }
+
+        /// Allowed after a failure, because reads need it.
+        @Override
+        public void drain() {
+            try {
+                file.drain();
+            } catch (LogException.DiskFailedException e) {
+                throw stop(e);
+            }
         }
 
         @Override

@@ -223,6 +223,30 @@ final class PooledFile implements DiskFile {
         }
     }
 
+    /// Counts as a write, so the descriptor stays open until a flush has drained the buffer.
+    @Override
+    public boolean writeBehind(long position, byte[] bytes) {
+        var current = acquire();
+        try {
+            return current.writeBehind(position, bytes);
+        } finally {
+            releaseAfterWrite();
+        }
+    }
+
+    @Override
+    public void drain() {
+        if (users.get() == EVICTED) {
+            return;
+        }
+        var current = acquire();
+        try {
+            current.drain();
+        } finally {
+            release();
+        }
+    }
+
     @Override
     public int read(long position, ByteBuffer destination) {
         var current = acquire();

@@ -40,6 +40,11 @@ public record JournalConfig(int blockBytes, int chunkBytes, int maxChunks) {
         return maxChunks == 0 ? 0 : Math.min(MAX_ENTRY_BYTES, chunkBytes / 2);
     }
 
+    /// Returns how many bytes of journaled appends a segment may collect for one write to its file.
+    public int writeBehindBytes() {
+        return maxEntryBytes() / 2;
+    }
+
     /// Returns the size limit of the file, in bytes.
     public long capacityBytes() {
         return (long) chunkBytes * maxChunks;

@@ -17,7 +17,7 @@ import java.util.ArrayDeque;
 /// journal and to serve consumers that are caught up. For a few records, even a read from the page
 /// cache costs far more than keeping a copy (ADR 0054).
 ///
-/// Every append is still written to its segment first, so a cache miss just falls back to the file.
+/// Every append is also passed to its segment's file, so a cache miss just falls back to a read.
 /// Bytes in a segment are never overwritten, so an entry never becomes stale.
 ///
 /// Thread-safe. The oldest entries are evicted when the cache exceeds [#CAPACITY_BYTES].
@@ -40,24 +40,24 @@ public final class AppendCache {
     @GuardedBy("this")
     private int usedBytes;
 
-    /// Copies an append.
-    ///
-    /// @param previous the entry that ends at `position`, if there is one
-    /// @param batches whole batches with assigned offsets, of `sizeBytes` in total; not changed
-    /// @param endOffset the offset after the last batch
-    Entry add(
-            @Nullable Entry previous,
-            int position,
-            ByteBuffer[] batches,
-            int sizeBytes,
-            long endOffset) {
+    /// Returns a copy of buffers that have `sizeBytes` in total, without changing them.
+    static byte[] copyOf(ByteBuffer[] batches, int sizeBytes) {
         var bytes = new byte[sizeBytes];
         int at = 0;
         for (var batch : batches) {
             batch.get(batch.position(), bytes, at, batch.remaining());
             at += batch.remaining();
         }
-        long baseOffset = RecordBatch.peek(batches[0], batches[0].position()).baseOffset();
+        return bytes;
+    }
+
+    /// Keeps an append.
+    ///
+    /// @param previous the entry that ends at `position`, if there is one
+    /// @param bytes whole batches with assigned offsets; must not be changed afterwards
+    /// @param endOffset the offset after the last batch
+    Entry add(@Nullable Entry previous, int position, byte[] bytes, long endOffset) {
+        long baseOffset = RecordBatch.peek(ByteBuffer.wrap(bytes), 0).baseOffset();
         var entry = new Entry(previous, position, baseOffset, endOffset, bytes);
         insert(entry);
         return entry;

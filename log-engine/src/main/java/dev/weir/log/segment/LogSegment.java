@@ -90,6 +90,7 @@ public final class LogSegment {
     // Used only by the log's writer.
     private long writtenBytes;
     private int durableBytes;
+    private boolean isLastAppendBuffered;
 
     private boolean sidecarDirty = true;
     private boolean entryDirty = true;
@@ -361,7 +362,13 @@ public final class LogSegment {
     ///   positions and limits are not changed
     /// @param bytes the total size of the batches
     /// @param newEndOffset the end offset of the segment after the append
-    public void append(ByteBuffer[] batches, int bytes, long newEndOffset, WritePriority priority) {
+    /// @param mayWriteBehind whether a small append may use [DiskFile#writeBehind]
+    public void append(
+            ByteBuffer[] batches,
+            int bytes,
+            long newEndOffset,
+            WritePriority priority,
+            boolean mayWriteBehind) {
         if (sealed) {
             throw new IllegalStateException("cannot append to the sealed segment " + path);
         }
@@ -370,11 +377,11 @@ public final class LogSegment {
         var current = preallocator();
         current.beforeWrite(newSize);
         writtenBytes = newSize;
-        var sources = new ByteBuffer[batches.length];
-        for (var i = 0; i < sources.length; i++) {
-            sources[i] = batches[i].duplicate();
-        }
-        priority.run(() -> file.write(position, sources));
+        boolean isSmall =
+                newSize - durableBytes
+                        <= Math.min(AppendCache.MAX_UNFLUSHED_BYTES, maxJournalEntryBytes());
+        var copy = isSmall ? AppendCache.copyOf(batches, bytes) : null;
+        priority.run(() -> write(position, batches, mayWriteBehind ? copy : null));
         var at = position;
         for (var batch : batches) {
             for (var view : RecordBatches.in(batch)) {
@@ -384,18 +391,48 @@ public final class LogSegment {
                 at += view.sizeBytes();
             }
         }
-        boolean isSmall =
-                newSize - durableBytes
-                        <= Math.min(AppendCache.MAX_UNFLUSHED_BYTES, maxJournalEntryBytes());
         lastAppend =
-                isSmall
-                        ? context.appends().add(lastAppend, position, batches, bytes, newEndOffset)
-                        : null;
+                copy == null
+                        ? null
+                        : context.appends().add(lastAppend, position, copy, newEndOffset);
         maxTimestampMs = index.maxTimestampMs();
         sizeBytes = newSize;
         endOffset = newEndOffset;
         // Zeros make only a flush of this file cheaper. A small flush goes to the journal.
         current.afterWrite(bytes, newSize, unflushedBytes() > maxJournalEntryBytes());
+    }
+
+    /// @param copy the bytes of the batches if they may be buffered
+    private void write(int position, ByteBuffer[] batches, byte @Nullable [] copy) {
+        if (copy != null) {
+            isLastAppendBuffered = file.writeBehind(position, copy);
+            return;
+        }
+        var sources = new ByteBuffer[batches.length];
+        for (var i = 0; i < sources.length; i++) {
+            sources[i] = batches[i].duplicate();
+        }
+        file.write(position, sources);
+        isLastAppendBuffered = false;
+    }
+
+    /// Returns whether the file may lack appends until [#drain].
+    public boolean mayHaveBufferedAppends() {
+        return isLastAppendBuffered;
+    }
+
+    /// Writes the buffered appends to the file. Returns `false` if the disk has failed, which the
+    /// next append or flush reports.
+    public boolean drain() {
+        if (isLastAppendBuffered) {
+            try {
+                file.drain();
+            } catch (LogException _) {
+                return false;
+            }
+            isLastAppendBuffered = false;
+        }
+        return true;
     }
 
     /// Returns the last append if it was cached and the segment is active. Thread-safe.
@@ -417,12 +454,17 @@ public final class LogSegment {
         if (sealed) {
             return;
         }
-        sealedIndex = new IndexSnapshot(index.view(), index.end(end, sizeBytes));
-        sealed = true;
+        stopAppends(end);
         endOffset = end;
         sidecarDirty = true;
-        preallocator().stop();
         runInBackground(mapping::refreshAndTrim);
+    }
+
+    private void stopAppends(long end) {
+        var _ = drain();
+        sealedIndex = new IndexSnapshot(index.view(), index.end(end, sizeBytes));
+        sealed = true;
+        preallocator().stop();
     }
 
     /// Truncates and seals the segment by recording a new end in its sidecar. The new end is
@@ -433,9 +475,7 @@ public final class LogSegment {
         // A replay of the journal skips a segment that has an end.
         flushJournaled();
         if (!sealed) {
-            sealedIndex = new IndexSnapshot(index.view(), index.end(endOffset, sizeBytes));
-            sealed = true;
-            preallocator().stop();
+            stopAppends(endOffset);
         }
         endLock.lock();
         try {
@@ -668,9 +708,7 @@ public final class LogSegment {
     ///   release
     public void retire(Optional<Path> renamedTo) {
         if (!sealed) {
-            sealedIndex = new IndexSnapshot(index.view(), index.end(endOffset, sizeBytes));
-            sealed = true;
-            preallocator().stop();
+            stopAppends(endOffset);
         }
         renamedTo.ifPresent(
                 deletedPath -> {

@@ -176,6 +176,8 @@ public final class SegmentReader {
         var region = retained.get();
         var keep = false;
         try {
+            // The mapping has zeros in the place of buffered appends.
+            segment.file().drain();
             var settled = settledIndexAt(segment, request.offset());
             if (settled != null
                     && (needsStoredEntries(segment, settled, request)

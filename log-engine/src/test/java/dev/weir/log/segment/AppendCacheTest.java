@@ -31,8 +31,8 @@ class AppendCacheTest {
     }
 
     private AppendCache.Entry add(AppendCache.@Nullable Entry previous, int index) {
-        return cache.add(
-                previous, index * SIZE, new ByteBuffer[] {batchAt(index)}, SIZE, 2L * index + 2);
+        var bytes = AppendCache.copyOf(new ByteBuffer[] {batchAt(index)}, SIZE);
+        return cache.add(previous, index * SIZE, bytes, 2L * index + 2);
     }
 
     @Test

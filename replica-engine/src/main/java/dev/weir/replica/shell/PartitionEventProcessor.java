@@ -61,6 +61,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
     private final FollowerPushStreams pushStreams;
     private final CatchUpCreditIssuer credit;
     private final DiskHeadroomTracker disks;
+    private final WriteBehindPolicy writeBehind;
     private final DeferredEffects deferredEffects;
     private final AppendRejectionTracker appendRejections;
     private final LookupsAwaitingFlush<Runnable> flushWaiters = new LookupsAwaitingFlush<>();
@@ -115,6 +116,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                         context.ports().throttles().incoming(),
                         () -> post(new PartitionMailboxMessage.ThrottleGranted()));
         this.disks = new DiskHeadroomTracker(log::diskHeadroom);
+        this.writeBehind = new WriteBehindPolicy(log);
         this.deferredEffects = new DeferredEffects(log.partition(), context.ports());
         this.appendRejections = new AppendRejectionTracker(log.partition());
         this.view = replica.view();
@@ -201,6 +203,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
         if (task instanceof PartitionMailboxMessage.Step(ReplicaEvent.Produce produce)) {
             currentProduce = (QueuedProduce) produce.ticket();
             step(produce);
+            writeBehind.onProduce(produce.acks());
             currentProduce = null;
             return;
         }
@@ -226,6 +229,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                 pushStreams.setPriority(priority);
                 credit.setPriority(priority);
                 disks.onImage(image, config);
+                writeBehind.onDurability(image.config().durability());
                 step(image);
                 if (!image.assignment().remote().equals(view.remote())
                         && replica.removableEnd() > 0) {
@@ -444,7 +448,9 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                         ReplicaEffect.ConfirmFsync _ ->
                         deferredEffects.add(effect);
                 case ReplicaEffect.Send send ->
-                        deferredEffects.add(credit.withCredit(disks.withHeadroom(send)));
+                        deferredEffects.add(
+                                writeBehind.withoutBufferedRecords(
+                                        credit.withCredit(disks.withHeadroom(send))));
                 case ReplicaEffect.ReleasePushed _ -> releasePush();
                 case ReplicaEffect.StartPush stream ->
                         pushStreams.start(stream, replica.view().role().leaderEpoch());
@@ -666,6 +672,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
     }
 
     private ReplicaEvent append(LongSupplier appended) {
+        writeBehind.beforeAppend();
         try {
             return new ReplicaEvent.Appended(appended.getAsLong());
         } catch (LogException.DiskFullException | LogException.ResourcesExhaustedException e) {

@@ -7,6 +7,7 @@ import dev.weir.common.RemoteLogState;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.ReadResult;
+import dev.weir.log.journal.JournalConfig;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.KeyHashMemory;
@@ -68,6 +69,9 @@ public final class InMemoryReplicaCluster {
 
     /// The maximum size of a client's batch on nodes that are started later.
     int maxBatchBytes = PartitionContext.MAX_BATCH_BYTES;
+
+    /// The journal of nodes that are started later.
+    JournalConfig journal = JournalConfig.DISABLED;
 
     long wallMs = TestBatches.WALL_MS;
     int minInsync = 2;
@@ -138,7 +142,8 @@ public final class InMemoryReplicaCluster {
                                 Optional.empty(),
                                 new KeyHashMemory(Long.MAX_VALUE),
                                 new FakeRemoteReader()),
-                        maxBatchBytes);
+                        maxBatchBytes,
+                        journal);
         nodes.put(id, node);
         return node;
     }

@@ -7,11 +7,13 @@ import dev.weir.log.PartitionLog;
 import dev.weir.log.ReadResult;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.error.LogException;
+import dev.weir.log.journal.JournalConfig;
 import dev.weir.log.quarantine.QuarantineReader;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.CompactionScheduler;
 import dev.weir.replica.FlushScheduler;
+import dev.weir.replica.JournalQueue;
 import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.core.partition.AssignedReplica;
 import dev.weir.replica.core.partition.ReplicaIdentity;
@@ -58,7 +60,7 @@ public final class InMemoryReplicaNode {
     /// While set, blocking disk reads do not run.
     boolean readersHeld;
 
-    final FlushScheduler flushScheduler = new FlushScheduler(flushes::add, 1);
+    final FlushScheduler flushScheduler;
 
     private static long nonces;
 
@@ -68,7 +70,8 @@ public final class InMemoryReplicaNode {
             SimulatedDisk disk,
             Clocks clocks,
             PartitionDependencies ports,
-            int maxBatchBytes) {
+            int maxBatchBytes,
+            JournalConfig journal) {
         this.id = id;
         this.disk = disk;
         this.directoryId = new UUID(5, id);
@@ -83,9 +86,15 @@ public final class InMemoryReplicaNode {
                 LogDirectory.open(
                         disk,
                         PartitionFixture.DIRECTORY,
-                        PartitionFixture.SMALL.withMaxOffsetMapBytes(44 << 10),
+                        PartitionFixture.SMALL.withMaxOffsetMapBytes(44 << 10).withJournal(journal),
                         Runnable::run,
                         () -> ++nonces);
+        flushScheduler =
+                new FlushScheduler(
+                        flushes::add,
+                        1,
+                        new JournalQueue(
+                                flushes::add, directory::journalFlush, JournalQueue.Timer.NONE));
         log = PartitionLog.open(directory, PartitionFixture.ID, LOG_CONFIG, TestBatches.WALL_MS);
         var context =
                 new PartitionContext(

@@ -180,6 +180,19 @@ public sealed interface ReplicaMessage {
                     headroomBytes);
         }
 
+        /// Returns a copy whose log end offset is the durable one.
+        public Ack withoutUnflushedRecords() {
+            return new Ack(
+                    session,
+                    leaderEpoch,
+                    durableEnd,
+                    durableEnd,
+                    highWatermark,
+                    hasWaitingReaders,
+                    creditBytes,
+                    headroomBytes);
+        }
+
         public Ack withHeadroom(long bytes) {
             return new Ack(
                     session,
