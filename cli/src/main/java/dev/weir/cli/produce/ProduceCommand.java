@@ -71,6 +71,9 @@ public final class ProduceCommand extends ClientCommand {
     /// Longer than the producer's delivery timeout, by which every record has succeeded or failed.
     private static final Duration FLUSH_TIMEOUT = Duration.ofMinutes(5);
 
+    /// Longer than a node takes to encode some records, so that their batches still fill up.
+    private static final Duration LINGER = Duration.ofMillis(50);
+
     /// How long SIGTERM and Ctrl-C wait for outstanding acknowledgements.
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
 
@@ -240,7 +243,11 @@ public final class ProduceCommand extends ClientCommand {
             return;
         }
         var progress = new ProgressLine(err());
-        var config = ProducerConfig.DEFAULT.withAcks(acks).withCompression(compression);
+        var config =
+                ProducerConfig.DEFAULT
+                        .withAcks(acks)
+                        .withCompression(compression)
+                        .withLinger(LINGER);
         long bytes;
         long sent;
         long acknowledged;
@@ -397,6 +404,10 @@ public final class ProduceCommand extends ClientCommand {
             throws IOException {
         var bytes = 0L;
         Supplier<String> location = input::location;
+        Supplier<String> status =
+                () ->
+                        "sent %,d records, %,d acknowledged"
+                                .formatted(tracker.sent(), tracker.acknowledged());
         for (var next = input.next();
                 next != null && tracker.failure() == null && !isStopping;
                 next = input.next()) {
@@ -411,10 +422,7 @@ public final class ProduceCommand extends ClientCommand {
                 encoder.flush();
             }
             bytes += next.length;
-            progress.update(
-                    () ->
-                            "sent %,d records, %,d acknowledged"
-                                    .formatted(tracker.sent(), tracker.acknowledged()));
+            progress.update(status);
         }
         return bytes;
     }

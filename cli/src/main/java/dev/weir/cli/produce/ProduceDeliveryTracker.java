@@ -5,6 +5,7 @@ import dev.weir.client.ClientException;
 import dev.weir.client.Producer;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.Receipt;
+import dev.weir.client.SendCallback;
 
 import org.jspecify.annotations.Nullable;
 
@@ -50,17 +51,27 @@ final class ProduceDeliveryTracker {
 
     void send(ProducerRecord record) {
         var number = sent.get() + 1;
-        producer.send(
-                record,
-                (receipt, error) -> {
-                    if (error != null) {
-                        onFailure(error, number);
-                    } else if (receipt != null) {
-                        acknowledged.incrementAndGet();
-                        onReceipt.accept(receipt);
-                    }
-                });
+        producer.send(record, new Completion(number));
         sent.set(number);
+    }
+
+    /// Not a lambda, whose allocation calls into the JVM when a command runs from its AOT cache.
+    private final class Completion implements SendCallback {
+        private final long number;
+
+        Completion(long number) {
+            this.number = number;
+        }
+
+        @Override
+        public void onCompletion(@Nullable Receipt receipt, @Nullable ClientException error) {
+            if (error != null) {
+                onFailure(error, number);
+            } else if (receipt != null) {
+                acknowledged.incrementAndGet();
+                onReceipt.accept(receipt);
+            }
+        }
     }
 
     /// The records of a batch fail in order, and with the same exception.

@@ -27,7 +27,7 @@ import java.util.function.LongFunction;
 /// If a record is invalid, all earlier records are passed on first, so that the user can continue
 /// at that line. Not thread-safe.
 final class RecordEncoder {
-    private static final int MAX_PENDING_RECORDS = 1_000;
+    private static final int MAX_PENDING_RECORDS = 10_000;
     private static final int MAX_PENDING_BYTES = 256 << 10;
 
     private final Schemas schemas;

@@ -43,10 +43,13 @@ final class BinaryOutput {
     }
 
     void writeString(String value) throws ValueException {
-        if (value.codePoints()
-                .anyMatch(c -> c >= Character.MIN_SURROGATE && c <= Character.MAX_SURROGATE)) {
-            throw new ValueException(
-                    "the string has an unpaired surrogate, which UTF-8 cannot encode");
+        for (int i = 0; i < value.length(); i++) {
+            // A pair is one code point, whose second half is skipped.
+            if (Character.isSurrogate(value.charAt(i))
+                    && Character.isBmpCodePoint(value.codePointAt(i++))) {
+                throw new ValueException(
+                        "the string has an unpaired surrogate, which UTF-8 cannot encode");
+            }
         }
         writeBytes(value.getBytes(StandardCharsets.UTF_8));
     }
