@@ -562,6 +562,12 @@ final class ClusterInvariantChecker {
         partitions[partition].onAcknowledged(baseOffset, records);
     }
 
+    /// Records that a follower has told its leader of the records below `end`.
+    void onFollowerAck(int partition, SimNode node, long end) {
+        var replica = partitions[partition].replica(node.id());
+        replica.promisedEnd = Math.max(replica.promisedEnd, end);
+    }
+
     void onRead(int partition, SimNode node, RecordBatch batch) {
         partitions[partition].onRead(node.id(), batch);
     }

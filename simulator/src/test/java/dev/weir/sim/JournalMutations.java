@@ -23,11 +23,12 @@ final class JournalMutations {
                             "position + destination.remaining() > start",
                             "false"),
                     inLog(
-                            "a mapping is read without the buffered appends",
-                            "CONTENT",
-                            "segment/SegmentReader",
-                            "segment.file().drain();",
-                            ""),
+                                    "a mapping is read without the buffered appends",
+                                    "CONTENT",
+                                    "segment/SegmentReader",
+                                    "segment.file().drain();",
+                                    "")
+                            .withLikelySeed(122),
                     inLog(
                                     "the recovery point includes journaled records",
                                     "RECOVERY",

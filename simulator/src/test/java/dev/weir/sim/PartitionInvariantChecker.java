@@ -100,6 +100,9 @@ final class PartitionInvariantChecker {
         var wasLeading = replica.isLeading;
         var soleLeaderEpoch = soleLeaderEpochWithinTurn(replica, status);
         checkRoles(replica, status);
+        if (replica.isLeading) {
+            replica.promisedEnd = Math.max(replica.promisedEnd, status.highWatermark());
+        }
         checkHighWatermark(
                 replica,
                 status,
@@ -160,6 +163,8 @@ final class PartitionInvariantChecker {
             checkLogMatching(replica, from);
         }
         replica.durableEnd = durable;
+        replica.promisedEnd =
+                log.mayHaveBufferedAppends() ? Math.min(end, replica.promisedEnd) : end;
     }
 
     private void onTruncated(ShadowReplicaLog replica, int end, int leaderEpoch) {
@@ -554,6 +559,7 @@ final class PartitionInvariantChecker {
         replica.setLogStart(Math.toIntExact(local.log().logStartOffset()));
         replica.readNewRecords(local.log(), checker.corruptionInjector().isCorrupt(replica.nodeId));
         replica.durableEnd = local.log().durableEndOffset();
+        replica.promisedEnd = replica.length;
         if (replica.isRestored && replica.length < committed.end()) {
             counters.staleDisks += replica.hasUnreportedStaleDisk ? 0 : 1;
             counters.staleDisksOfCurrentProcess += replica.hasUnreportedStaleDisk ? 1 : 0;
@@ -570,7 +576,8 @@ final class PartitionInvariantChecker {
             var isPresent =
                     offset < Math.max(replica.start, before.start)
                             || (offset < replica.length && replica.hasSame(before, offset));
-            var isRequired = !isPowerLost || offset < before.durableEnd;
+            var isRequired =
+                    offset < before.durableEnd || (!isPowerLost && offset < before.promisedEnd);
             var isCommitted = offset < committed.end() && committed.isIn(before, offset);
             if (!isPresent && isRequired && isCommitted) {
                 fail(

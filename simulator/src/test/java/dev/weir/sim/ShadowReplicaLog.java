@@ -41,6 +41,10 @@ final class ShadowReplicaLog {
     /// The offset (exclusive) up to which the log is known to be on stable storage.
     long durableEnd;
 
+    /// The offset (exclusive) up to which the log must survive a crash of the process: the records
+    /// that were written to the segment, or that the replica has acknowledged or committed.
+    long promisedEnd;
+
     /// Whether the node has lost power since the log was last opened.
     boolean hasLostPower;
 
@@ -131,6 +135,7 @@ final class ShadowReplicaLog {
         copy.length = length;
         copy.start = start;
         copy.durableEnd = durableEnd;
+        copy.promisedEnd = promisedEnd;
         return copy;
     }
 

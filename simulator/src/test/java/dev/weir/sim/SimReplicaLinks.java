@@ -86,6 +86,9 @@ final class SimReplicaLinks implements ReplicaLinks {
     @Override
     public void send(
             int toNode, ReplicationLane lane, TopicIdPartition partition, ReplicaMessage message) {
+        if (message instanceof ReplicaMessage.Ack ack) {
+            simulation.checker().onFollowerAck(partition.partition(), node, ack.appendedEnd());
+        }
         if (!(message instanceof ReplicaMessage.Push push)) {
             send(toNode, lane, partition, message, message);
             return;
