@@ -4,6 +4,9 @@ package dev.weir.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import static java.nio.file.StandardOpenOption.CREATE_NEW;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.client.AdminResults;
@@ -15,7 +18,12 @@ import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
+import dev.weir.log.disk.RealDisk;
+import dev.weir.log.inspection.InspectedBatch;
+import dev.weir.log.inspection.InspectionVisitor;
+import dev.weir.log.inspection.LogInspector;
 import dev.weir.record.Compression;
+import dev.weir.record.RecordBatch;
 import dev.weir.testkit.FileTrees;
 
 import org.junit.jupiter.api.AfterAll;
@@ -25,6 +33,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -151,7 +161,22 @@ class RecordRestoreTest {
         var log = partitionDirectory(topic);
         var entry = Files.createDirectory(Path.of(log + ".1.truncated"));
         var segment = "00000000000000000000.log";
-        Files.copy(log.resolve(segment), entry.resolve(segment));
+        // The latest batches may be only in the journal.
+        try (var copy = FileChannel.open(entry.resolve(segment), CREATE_NEW, WRITE)) {
+            LogInspector.inspect(
+                    new RealDisk(),
+                    log,
+                    new InspectionVisitor() {
+                        @Override
+                        public void batch(InspectedBatch header, RecordBatch batch) {
+                            try {
+                                copy.write(batch.bytes());
+                            } catch (IOException e) {
+                                throw new UncheckedIOException(e);
+                            }
+                        }
+                    });
+        }
         return client.admin().listQuarantine(0).getEntriesList().stream()
                 .filter(each -> each.getTopic().equals(topic))
                 .findFirst()

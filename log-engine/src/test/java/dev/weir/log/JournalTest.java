@@ -685,6 +685,38 @@ class JournalTest {
         assertThat(open(reopen(afterPowerLoss()), 0).logEndOffset()).isEqualTo(2);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void toolsFindRecordsThatAreOnlyInTheJournal(boolean isPowerLoss) {
+        start(CONFIG, 2);
+        logs.forEach(log -> log.setWriteBehind(true));
+        IntStream.range(0, 100).forEach(_ -> appendAndFlush(logs));
+        assertThat(logs).allMatch(PartitionLog::mayHaveBufferedAppends);
+        var crashed = isPowerLoss ? afterPowerLoss() : disk.restarted();
+
+        var summary = LogInspector.inspect(crashed, PATH, new InspectionVisitor() {});
+
+        assertThat(summary.records()).isEqualTo(202);
+        assertThat(summary.problems()).isZero();
+        assertThat(crashed.operations()).as("writes").isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void toolsReportRecordsThatADamagedJournalLacks(boolean isCheckpoint) {
+        startWithFrames(3);
+        var crashed = afterPowerLoss();
+        if (isCheckpoint) {
+            crashed.delete(PATH.resolve(JournalFile.CHECKPOINT_NAME));
+        } else {
+            crashed.corrupt(JOURNAL, BLOCK_BYTES + 100, 1);
+        }
+
+        var summary = LogInspector.inspect(crashed, PATH, new InspectionVisitor() {});
+
+        assertThat(summary.problems()).isOne();
+    }
+
     private String identityText() {
         return new String(
                 CheckpointFile.readBytes(disk, PATH.resolve(LogDirectoryIdentity.FILE), 4_096)

@@ -50,8 +50,8 @@ public final class LogCommand extends Subcommand.Group {
     static String journalWarning(Path dataDirectory) {
         return "warning: "
                 + dataDirectory
-                + " has a journal, because its node is running or has crashed. The segments may"
-                + " lack their latest records until the node has been stopped cleanly.";
+                + " has a journal, because its node is running or has crashed. The journal's"
+                + " records are included, so keep it if you copy the partitions elsewhere.";
     }
 
     /// The base class of `dump` and `verify`, which scan segment files.

@@ -26,7 +26,7 @@ public interface InspectionVisitor {
     default void note(Path file, long position, String text) {}
 
     /// Called once for each data directory that has a journal, because its node is running or has
-    /// crashed. Its segments may lack records that only the journal has.
+    /// crashed. The journal's batches are reported as part of their segments.
     default void journal(Path dataDirectory) {}
 
     /// Called for corruption or another inconsistency.

@@ -5,17 +5,19 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.error.LogException;
 import dev.weir.log.journal.JournalFile;
+import dev.weir.log.journal.JournalReader;
 import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.record.RecordBatch;
 
+import org.jspecify.annotations.Nullable;
+
 import java.nio.file.Path;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /// Reads segment files offline and verifies them: batch CRCs, the order of offsets and leader
 /// epochs, agreement with each segment's sidecar (its index file), and continuity between segments.
+/// Batches that are only in the data directory's journal count as part of their segments.
 ///
 /// Not thread-safe. Blocks on disk I/O.
 public final class LogInspector {
@@ -26,7 +28,11 @@ public final class LogInspector {
 
     private final Disk disk;
     private final InspectionVisitor visitor;
-    private final Set<Path> dataDirectories = new HashSet<>();
+    private @Nullable Path dataDirectory;
+
+    /// The journal of [#dataDirectory].
+    private @Nullable JournalReader journal;
+
     private long segments;
     private long batches;
     private long records;
@@ -111,19 +117,35 @@ public final class LogInspector {
     }
 
     private void inspectPartition(Path directory, List<Long> bases) {
-        var dataDirectory = directory.toAbsolutePath().normalize().getParent();
-        if (dataDirectory != null
-                && dataDirectories.add(dataDirectory)
-                && disk.exists(dataDirectory.resolve(JournalFile.NAME))) {
-            visitor.journal(dataDirectory);
+        var parent = directory.toAbsolutePath().normalize().getParent();
+        if (parent != null && !parent.equals(dataDirectory)) {
+            dataDirectory = parent;
+            journal = readJournal(parent);
         }
         var previousEnd = SegmentInspector.End.none();
         for (var i = 0; i < bases.size(); i++) {
             var next = i + 1 < bases.size() ? bases.get(i + 1) : Long.MAX_VALUE;
             previousEnd =
-                    new SegmentInspector(disk, directory, bases.get(i), next, countingVisitor())
+                    new SegmentInspector(
+                                    disk, directory, bases.get(i), next, journal, countingVisitor())
                             .run(previousEnd);
         }
+    }
+
+    private @Nullable JournalReader readJournal(Path directory) {
+        if (!disk.exists(directory.resolve(JournalFile.NAME))) {
+            return null;
+        }
+        visitor.journal(directory);
+        var reader = JournalReader.read(disk, directory).orElse(null);
+        if (reader == null) {
+            countingVisitor()
+                    .problem(
+                            directory.resolve(JournalFile.CHECKPOINT_NAME),
+                            0,
+                            "the file is missing or corrupt, so the latest records may be missing");
+        }
+        return reader;
     }
 
     private InspectionVisitor countingVisitor() {

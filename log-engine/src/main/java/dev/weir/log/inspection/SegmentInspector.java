@@ -3,6 +3,7 @@ package dev.weir.log.inspection;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.disk.Disk;
+import dev.weir.log.journal.JournalReader;
 import dev.weir.log.segment.BufferedBatchReader;
 import dev.weir.log.segment.ChainedChecksum;
 import dev.weir.log.segment.SegmentFileNames;
@@ -25,6 +26,7 @@ final class SegmentInspector {
     private final Path file;
     private final long baseOffset;
     private final long nextBaseOffset;
+    private final @Nullable JournalReader journal;
     private final InspectionVisitor visitor;
     private final ChainedChecksum chainedChecksum = new ChainedChecksum();
     private @Nullable SidecarContent sidecar;
@@ -51,7 +53,9 @@ final class SegmentInspector {
             Path directory,
             long baseOffset,
             long nextBaseOffset,
+            @Nullable JournalReader journal,
             InspectionVisitor visitor) {
+        this.journal = journal;
         this.disk = disk;
         this.directory = directory;
         this.file = directory.resolve(SegmentFileNames.of(baseOffset, SegmentFileNames.LOG));
@@ -126,10 +130,23 @@ final class SegmentInspector {
 
     private void walk(BufferedBatchReader window, long sizeBytes) {
         var end = end();
-        while (position < sizeBytes && (end == null || position < end.position())) {
-            var check = window.batchAt(position);
-            if (!(check instanceof BatchValidationResult.Valid(var batch))) {
-                reportInvalidBatch(window, sizeBytes, check);
+        long journaledEnd = journaledEnd();
+        while (position < Math.max(sizeBytes, journaledEnd)
+                && (end == null || position < end.position())) {
+            var check = position < sizeBytes ? window.batchAt(position) : null;
+            var batch =
+                    check instanceof BatchValidationResult.Valid(var stored)
+                            ? stored
+                            : journaledBatch();
+            if (batch == null) {
+                if (check == null || (position < journaledEnd && window.isZeroFrom(position))) {
+                    visitor.problem(
+                            file,
+                            position,
+                            "a batch is missing, although the journal has later ones");
+                } else {
+                    reportInvalidBatch(window, sizeBytes, check);
+                }
                 return;
             }
             if (batch.nextOffset() > nextBaseOffset) {
@@ -143,6 +160,19 @@ final class SegmentInspector {
             inspectBatch(batch);
         }
         checkEnd(sizeBytes);
+    }
+
+    /// Like a replay, ignores the journal for a segment that has an end.
+    private long journaledEnd() {
+        return journal == null || sidecar == null || end() != null
+                ? 0
+                : journal.endPosition(sidecar.identity());
+    }
+
+    private @Nullable RecordBatch journaledBatch() {
+        return journal == null || sidecar == null || position >= journaledEnd()
+                ? null
+                : journal.batchAt(sidecar.identity(), (int) position).orElse(null);
     }
 
     private void reportInvalidBatch(
