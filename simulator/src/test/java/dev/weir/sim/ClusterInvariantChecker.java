@@ -36,7 +36,7 @@ import java.util.UUID;
 /// | G | Only committed records are removed from the start of a log. |
 /// | H | Once faults stop, the cluster recovers and every client gets a response, even while one node hangs. |
 /// | J | Deleted records are never read again, under any leader. |
-/// | I | A restart keeps everything that was on stable storage. |
+/// | I | A restart keeps what was on stable storage, and a process crash what was reported. |
 /// | K1 | The controller and the leader derive `min.insync.replicas` from the replication factor. |
 /// | K2 | Until a reassignment completes, the original replicas keep their order and the balancer leaves its leader alone. |
 /// | K3 | A reassignment completes only with its new replicas, and enough replicas in total, in sync. |
@@ -564,8 +564,7 @@ final class ClusterInvariantChecker {
 
     /// Records that a follower has told its leader of the records below `end`.
     void onFollowerAck(int partition, SimNode node, long end) {
-        var replica = partitions[partition].replica(node.id());
-        replica.promisedEnd = Math.max(replica.promisedEnd, end);
+        partitions[partition].replica(node.id()).promise(end);
     }
 
     void onRead(int partition, SimNode node, RecordBatch batch) {

@@ -10,9 +10,24 @@ import java.util.List;
 /// There is at least one for each invariant.
 final class ClusterMutations {
 
+    private static final String WRITE_BEHIND_POLICY =
+            "replica-engine/src/main/java/dev/weir/replica/shell/WriteBehindPolicy.java";
+
     /// The mutations that are detected within a few seeds. They run in every build.
     static final List<Mutation> QUICK =
             List.of(
+                    new Mutation(
+                            "appends are buffered with durability=replicated",
+                            "I",
+                            WRITE_BEHIND_POLICY,
+                            "durability == Durability.FSYNC",
+                            "true"),
+                    new Mutation(
+                            "a follower acknowledges buffered appends",
+                            "I",
+                            WRITE_BEHIND_POLICY,
+                            "ack.withoutUnflushedRecords()",
+                            "ack"),
                     inController(
                                     "a replica with a torn tail leads without a comparison",
                                     "A1 B1 H",

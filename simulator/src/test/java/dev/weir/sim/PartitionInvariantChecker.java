@@ -100,8 +100,8 @@ final class PartitionInvariantChecker {
         var wasLeading = replica.isLeading;
         var soleLeaderEpoch = soleLeaderEpochWithinTurn(replica, status);
         checkRoles(replica, status);
-        if (replica.isLeading) {
-            replica.promisedEnd = Math.max(replica.promisedEnd, status.highWatermark());
+        if (replica.isLeading && status.highWatermark() > replica.highWatermark) {
+            replica.promise(status.highWatermark());
         }
         checkHighWatermark(
                 replica,
