@@ -54,6 +54,13 @@ public final class LogCommand extends Subcommand.Group {
                 + " records are included, so keep it if you copy the partitions elsewhere.";
     }
 
+    static String separationWarning(Path partitionDirectory) {
+        return "warning: "
+                + partitionDirectory
+                + " is from a node that was not stopped cleanly, so its latest records may be only"
+                + " in that node's journal.wal. Use it inside a copy of the whole data directory.";
+    }
+
     /// The base class of `dump` and `verify`, which scan segment files.
     abstract static class AbstractOfflineCommand implements Callable<Integer>, InspectionVisitor {
         @Parameters(
@@ -103,6 +110,11 @@ public final class LogCommand extends Subcommand.Group {
         @Override
         public final void journal(Path dataDirectory) {
             spec.commandLine().getErr().println(journalWarning(dataDirectory));
+        }
+
+        @Override
+        public final void separatedFromJournal(Path partitionDirectory) {
+            spec.commandLine().getErr().println(separationWarning(partitionDirectory));
         }
 
         final boolean isJsonOutput() {

@@ -67,8 +67,9 @@ final class LogRestoreCommand extends ClientCommand implements InspectionVisitor
         if (id.isEmpty() || !Files.isDirectory(directory)) {
             throw new CommandFailedException(
                     directory
-                            + " is not a partition directory: for quarantined records, use"
-                            + " 'weir quarantine restore'");
+                            + " is not a partition directory: specify one named TOPIC_ID-PARTITION"
+                            + " in a data directory, or for quarantined records, use 'weir"
+                            + " quarantine restore'");
         }
         var restorer = target.open(client, id.get()::partition);
         findOutcomes();
@@ -94,6 +95,11 @@ final class LogRestoreCommand extends ClientCommand implements InspectionVisitor
     @Override
     public void journal(Path dataDirectory) {
         err().println(LogCommand.journalWarning(dataDirectory));
+    }
+
+    @Override
+    public void separatedFromJournal(Path partitionDirectory) {
+        err().println(LogCommand.separationWarning(partitionDirectory));
     }
 
     private void findOutcomes() {

@@ -29,6 +29,10 @@ public interface InspectionVisitor {
     /// crashed. The journal's batches are reported as part of their segments.
     default void journal(Path dataDirectory) {}
 
+    /// Called for a partition directory outside a data directory whose last segment was still being
+    /// written. The journal of its data directory may have later records.
+    default void separatedFromJournal(Path partitionDirectory) {}
+
     /// Called for corruption or another inconsistency.
     ///
     /// @param position the byte position in the file

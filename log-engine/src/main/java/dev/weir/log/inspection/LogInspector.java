@@ -2,6 +2,7 @@
 package dev.weir.log.inspection;
 
 import dev.weir.common.TopicIdPartition;
+import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.error.LogException;
 import dev.weir.log.journal.JournalFile;
@@ -129,6 +130,10 @@ public final class LogInspector {
                     new SegmentInspector(
                                     disk, directory, bases.get(i), next, journal, countingVisitor())
                             .run(previousEnd);
+        }
+        if (previousEnd.hasUnwrittenSpace()
+                && (parent == null || !disk.exists(parent.resolve(LogDirectoryIdentity.FILE)))) {
+            visitor.separatedFromJournal(directory);
         }
     }
 

@@ -36,15 +36,17 @@ final class SegmentInspector {
     private long expectedOffset;
     private int leaderEpoch;
     private long position;
+    private boolean hasUnwrittenSpace;
 
     /// The end of a segment, against which the next segment is checked.
     ///
     /// @param offset the end offset, exclusive; -1 before the first segment
     /// @param leaderEpoch the epoch of the last batch
-    record End(long offset, int leaderEpoch) {
+    /// @param hasUnwrittenSpace whether it is open and ends in zeros, as buffered appends leave it
+    record End(long offset, int leaderEpoch, boolean hasUnwrittenSpace) {
 
         static End none() {
-            return new End(-1, 0);
+            return new End(-1, 0, false);
         }
     }
 
@@ -82,7 +84,7 @@ final class SegmentInspector {
             var window = new BufferedBatchReader(log, log.sizeBytes());
             walk(window, log.sizeBytes());
         }
-        return new End(expectedOffset, leaderEpoch);
+        return new End(expectedOffset, leaderEpoch, hasUnwrittenSpace);
     }
 
     private String readSidecar() {
@@ -185,6 +187,7 @@ final class SegmentInspector {
                     position,
                     "the segment ends early; its sidecar records the end as " + end());
         } else {
+            hasUnwrittenSpace = true;
             visitor.note(
                     file,
                     position,
