@@ -564,7 +564,7 @@ final class ClusterInvariantChecker {
 
     /// Records that a follower has told its leader of the records below `end`.
     void onFollowerAck(int partition, SimNode node, long end) {
-        partitions[partition].replica(node.id()).promise(end);
+        partitions[partition].onPromised(partitions[partition].replica(node.id()), end);
     }
 
     void onRead(int partition, SimNode node, RecordBatch batch) {

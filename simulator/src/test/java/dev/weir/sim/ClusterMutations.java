@@ -17,17 +17,21 @@ final class ClusterMutations {
     static final List<Mutation> QUICK =
             List.of(
                     new Mutation(
-                            "appends are buffered with durability=replicated",
-                            "I",
-                            WRITE_BEHIND_POLICY,
-                            "durability == Durability.FSYNC",
-                            "true"),
+                                    "appends are buffered with durability=replicated",
+                                    "I",
+                                    WRITE_BEHIND_POLICY,
+                                    "durability == Durability.FSYNC",
+                                    "true")
+                            .withJournal()
+                            .withLikelySeed(9),
                     new Mutation(
-                            "a follower acknowledges buffered appends",
-                            "I",
-                            WRITE_BEHIND_POLICY,
-                            "ack.withoutUnflushedRecords()",
-                            "ack"),
+                                    "a follower acknowledges buffered appends",
+                                    "I",
+                                    WRITE_BEHIND_POLICY,
+                                    "ack.withoutUnflushedRecords()",
+                                    "ack")
+                            .withJournal()
+                            .withLikelySeed(2),
                     inController(
                                     "a replica with a torn tail leads without a comparison",
                                     "A1 B1 H",

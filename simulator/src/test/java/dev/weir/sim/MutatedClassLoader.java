@@ -232,8 +232,13 @@ final class MutatedClassLoader extends ClassLoader {
         try {
             return (String)
                     loadClass(SeedRunner.class.getName())
-                            .getMethod("firstViolation", String.class, long.class, long.class)
-                            .invoke(null, scenario.name(), from, to);
+                            .getMethod(
+                                    "firstViolation",
+                                    String.class,
+                                    long.class,
+                                    long.class,
+                                    boolean.class)
+                            .invoke(null, scenario.name(), from, to, mutation.needsJournal());
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException(e);
         }

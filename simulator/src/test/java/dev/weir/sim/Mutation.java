@@ -12,13 +12,15 @@ import java.util.OptionalLong;
 /// @param original the code to replace, which must occur exactly once when whitespace is ignored
 /// @param replacement the faulty code
 /// @param likelySeed a seed that detected the bug before, which is tried first to save time
+/// @param needsJournal whether the bug shows only in seeds whose nodes have a [SimJournal]
 record Mutation(
         String name,
         String invariants,
         String file,
         String original,
         String replacement,
-        OptionalLong likelySeed) {
+        OptionalLong likelySeed,
+        boolean needsJournal) {
 
     private static final String CORE = "replica-engine/src/main/java/dev/weir/replica/core/";
 
@@ -45,7 +47,7 @@ record Mutation(
             "metadata-quorum/src/main/java/dev/weir/metadata/controller/core/";
 
     Mutation(String name, String invariants, String file, String original, String replacement) {
-        this(name, invariants, file, original, replacement, OptionalLong.empty());
+        this(name, invariants, file, original, replacement, OptionalLong.empty(), false);
     }
 
     static Mutation inReplica(
@@ -111,7 +113,12 @@ record Mutation(
     /// Returns this mutation with the seed that [MutationTest] printed for it. If the seed no
     /// longer detects the bug, the test searches all seeds as usual.
     Mutation withLikelySeed(long seed) {
-        return new Mutation(name, invariants, file, original, replacement, OptionalLong.of(seed));
+        return new Mutation(
+                name, invariants, file, original, replacement, OptionalLong.of(seed), needsJournal);
+    }
+
+    Mutation withJournal() {
+        return new Mutation(name, invariants, file, original, replacement, likelySeed, true);
     }
 
     /// Returns whether a result of [SeedRunner#firstViolation] names one of the invariants.

@@ -101,7 +101,7 @@ final class PartitionInvariantChecker {
         var soleLeaderEpoch = soleLeaderEpochWithinTurn(replica, status);
         checkRoles(replica, status);
         if (replica.isLeading && status.highWatermark() > replica.highWatermark) {
-            replica.promise(status.highWatermark());
+            onPromised(replica, status.highWatermark());
         }
         checkHighWatermark(
                 replica,
@@ -117,6 +117,20 @@ final class PartitionInvariantChecker {
                             + " removed uncommitted records; its log starts at "
                             + replica.start);
         }
+    }
+
+    /// Records that a replica has acknowledged or committed the records below `end`. A crash rarely
+    /// follows at once, so this also checks that the last of them is not only on the heap.
+    void onPromised(ShadowReplicaLog replica, long end) {
+        var log = replica.local == null ? null : replica.local.log();
+        if (log != null
+                && end > replica.promisedEnd
+                && end == log.logEndOffset()
+                && end > log.durableEndOffset()
+                && log.mayHaveBufferedAppends()) {
+            fail("I", "node " + replica.nodeId + " reported offset " + end + " before writing it");
+        }
+        replica.promisedEnd = Math.max(replica.promisedEnd, end);
     }
 
     /// Returns the leader epoch of a state that the replica passed through since the last check,

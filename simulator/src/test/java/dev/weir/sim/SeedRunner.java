@@ -83,10 +83,13 @@ public final class SeedRunner {
 
     /// Runs the seeds `from` to `to` and returns the first failing seed followed by its violation's
     /// message, or `0` if none fails. [MutatedClassLoader] calls this by reflection.
-    public static String firstViolation(String scenario, long from, long to) {
+    public static String firstViolation(String scenario, long from, long to, boolean hasJournals) {
         SimulatorLogging.disable();
+        var simulation = SimulationScenario.valueOf(scenario);
         for (long seed = from; seed <= to; seed++) {
-            var violation = SimulationScenario.valueOf(scenario).runRecorded(seed).violation();
+            var violation =
+                    (hasJournals ? simulation.run(seed, false) : simulation.runRecorded(seed))
+                            .violation();
             if (violation != null) {
                 return seed + " " + violation.getMessage();
             }

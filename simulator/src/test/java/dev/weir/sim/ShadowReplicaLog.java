@@ -95,21 +95,6 @@ final class ShadowReplicaLog {
         return length == start ? -1 : epochs[length - 1];
     }
 
-    /// Records that the replica has acknowledged or committed the records below `end`. A crash
-    /// rarely follows at once, so this also checks that the last of them is not only on the heap.
-    void promise(long end) {
-        var log = local == null ? null : local.log();
-        if (log != null
-                && end > promisedEnd
-                && end == log.logEndOffset()
-                && end > log.durableEndOffset()
-                && log.mayHaveBufferedAppends()) {
-            throw new InvariantViolation(
-                    "I", "node " + nodeId + " reported offset " + end + " before writing it");
-        }
-        promisedEnd = Math.max(promisedEnd, end);
-    }
-
     /// Clears the state of the process and keeps the state of the disk.
     void onProcessDied() {
         local = null;
