@@ -147,6 +147,12 @@ class RegressionSeedsTest {
         assertThat(SimulationScenario.CLUSTER.run(3909275953L, false).violation()).isNull();
     }
 
+    /// In this seed, the leader must push a corrupt deleted batch to two added replicas.
+    @Test
+    void leaderRepairsDeletedRecordsThatANewReplicaNeeds() {
+        assertThat(SimulationScenario.CLUSTER.run(9108015, false).violation()).isNull();
+    }
+
     /// In seed 862, a leader with a restored disk has uncommitted records below the deletion
     /// boundary.
     @Test

@@ -838,14 +838,16 @@ public final class LocalPartition implements Partition {
     /// @param throttle called with the number of bytes read; may block
     public LogScrubber.ScanResult scrub(long baseOffset, IntConsumer throttle) {
         var nowMs = services.clocks().wallMs();
-        var startOffset = processor.view().localStartOffset(log.logStartOffset());
+        long storedStart = log.logStartOffset();
+        long readableStart = processor.view().localStartOffset(storedStart);
+        var readers = repairSource.repairReaders(compaction.isEnabled());
         return log.scrub()
                 .scan(
                         baseOffset,
                         new LogScrubber.Options(
-                                repairSource.repairReaders(compaction.isEnabled()),
+                                readers,
                                 throttle,
-                                startOffset,
+                                repairSource.repairsDeletedRecords() ? storedStart : readableStart,
                                 nowMs));
     }
 

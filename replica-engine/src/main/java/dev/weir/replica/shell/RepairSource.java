@@ -8,6 +8,7 @@ import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
 import dev.weir.replica.ReplicaLinks;
 import dev.weir.replica.core.fetch.IsolationLevel;
+import dev.weir.replica.core.partition.ReplicaRole;
 import dev.weir.replica.core.status.ReplicaStateSnapshot;
 
 import java.nio.ByteBuffer;
@@ -41,6 +42,16 @@ final class RepairSource {
     /// Returns whether the ISR contains another replica.
     boolean hasOtherReplicas() {
         return !candidateReplicas().isEmpty();
+    }
+
+    /// Returns whether deleted records that are still stored need and can get a repair. No client
+    /// reads them, but a leader pushes them to a replica that is catching up.
+    boolean repairsDeletedRecords() {
+        var state = view.get();
+        return state.role() instanceof ReplicaRole.Leader
+                && state.deletedEndOffset() > 0
+                && !state.isr().containsAll(state.replicas())
+                && hasOtherReplicas();
     }
 
     /// Returns the other in-sync replicas. The leader comes first, because it is the most up to
@@ -118,20 +129,23 @@ final class RepairSource {
         if (isCompacted) {
             candidateReplicas().stream().skip(1).map(this::readerOf).forEach(readers::add);
         }
+        if (repairsDeletedRecords()) {
+            candidateReplicas().stream().map(StoredBatchReader::new).forEach(readers::add);
+        }
         var state = view.get();
         state.replicas().stream()
                 .filter(nodeId -> nodeId != state.nodeId() && !state.isr().contains(nodeId))
-                .map(OutOfSyncReader::new)
+                .map(StoredBatchReader::new)
                 .forEach(readers::add);
         return readers;
     }
 
-    /// Reads from a replica outside the ISR, whose log may have diverged.
-    private final class OutOfSyncReader implements LogScrubber.RepairReader {
+    /// Reads whatever a replica stores, which may be deleted or, outside the ISR, have diverged.
+    private final class StoredBatchReader implements LogScrubber.RepairReader {
 
         private final int nodeId;
 
-        OutOfSyncReader(int nodeId) {
+        StoredBatchReader(int nodeId) {
             this.nodeId = nodeId;
         }
 

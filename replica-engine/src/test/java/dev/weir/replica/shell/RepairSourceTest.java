@@ -3,6 +3,7 @@ package dev.weir.replica.shell;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.DeletionBoundary;
 import dev.weir.log.LogConfig;
 import dev.weir.log.repair.LogScrubber.ScanResult;
 import dev.weir.replica.core.produce.Acks;
@@ -79,6 +80,33 @@ class RepairSourceTest {
 
         assertThat(result.corruptRanges()).isOne();
         assertThat(result.repairedRanges()).isZero();
+    }
+
+    /// A replica that is catching up needs the whole segment, including its deleted records.
+    @Test
+    void leaderRepairsDeletedRecordsWhileAReplicaIsOutOfSync() {
+        var three = new InMemoryReplicaCluster(3);
+        three.logConfig = cluster.logConfig;
+        three.servesRepairs = true;
+        three.partition(1, 3, true);
+        three.elect(1, 1, 2);
+        for (int i = 0; i < 4; i++) {
+            three.settle();
+            three.leader().produce("v" + i, TestBatches.of("v".repeat(VALUE_BYTES)), Acks.ALL);
+        }
+        three.advanceTime(500);
+        three.deletion = new DeletionBoundary(1, three.leaderEpoch);
+        three.partitionEpoch++;
+        three.publish();
+        three.settle();
+        var leader = three.leader();
+        leader.disk.corruptCache(leader.log.segments().getFirst().file(), 100, 1);
+
+        assertThat(leader.partition.scrub(0, _ -> {}).repairedRanges()).isOne();
+
+        three.heal();
+        three.advanceTime(5_000);
+        assertThat(three.isr).contains(3);
     }
 
     private void corrupt(int nodeId, int position) {
