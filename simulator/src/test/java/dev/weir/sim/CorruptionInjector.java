@@ -3,6 +3,7 @@ package dev.weir.sim;
 
 import dev.weir.log.checkpoint.OffsetCheckpoint;
 import dev.weir.log.disk.DiskFile;
+import dev.weir.log.error.LogException;
 import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
@@ -209,6 +210,18 @@ final class CorruptionInjector {
                         .map(flip -> Map.entry(flip.file(), flip.batchPosition()))
                         .toList();
         return Set.copyOf(batches).size() < batches.size();
+    }
+
+    /// Returns whether a failure names a batch that had more than one flipped bit. The producer
+    /// state that a log has derived from it stays unverified after its repair.
+    boolean hadSeveralFlips(int nodeId, LogException failure) {
+        return failure instanceof LogException.CorruptLogException corruption
+                && flips.stream()
+                                .filter(flip -> flip.node().id() == nodeId)
+                                .filter(flip -> flip.file().equals(corruption.path()))
+                                .filter(flip -> flip.batchPosition() == corruption.position())
+                                .count()
+                        > 1;
     }
 
     /// Runs `action` with the node's flipped bits temporarily restored. The checker needs this to

@@ -82,9 +82,14 @@ final class PartitionInvariantChecker {
         var status = local.status();
         var isFailing = checker.simulation().node(replica.nodeId).isDiskFailing();
         // The log must repair or skip a batch with one flipped bit, but may give up at more.
+        var injector = checker.corruptionInjector();
         var isBeyondRepair =
-                local.fatalCorruption().isPresent()
-                        && checker.corruptionInjector().hasBatchWithSeveralFlips(replica.nodeId);
+                local.fatalCorruption()
+                        .filter(
+                                cause ->
+                                        injector.hasBatchWithSeveralFlips(replica.nodeId)
+                                                || injector.hadSeveralFlips(replica.nodeId, cause))
+                        .isPresent();
         if (status.offlineReason().isPresent() && !isBroken && !isFailing && !isBeyondRepair) {
             fail("BROKEN", "node " + replica.nodeId + " is offline: " + status.offlineReason());
             return;
@@ -164,6 +169,7 @@ final class PartitionInvariantChecker {
         if (end < replica.length) {
             onTruncated(replica, Math.toIntExact(end), leaderEpoch);
         } else if (end == replica.length
+                && !log.isTruncationIncomplete()
                 && log.latestEpoch() != replica.lastEpoch()
                 && end > start) {
             // The log was truncated and refilled within one event.

@@ -46,6 +46,9 @@ final class ReassignmentInvariantChecker {
     /// By partition, the members of the ELR that entered it when their node registered.
     private final Map<Integer, Set<Integer>> restartedElrMembers = new HashMap<>();
 
+    /// By partition, the epochs whose leader a follower has reported as possibly incomplete.
+    private final Map<Integer, Set<Integer>> doubtedEpochs = new HashMap<>();
+
     ReassignmentInvariantChecker(ClusterSimulation simulation) {
         this.simulation = simulation;
         this.counters = simulation.counters();
@@ -74,6 +77,10 @@ final class ReassignmentInvariantChecker {
 
     private void fail(String invariant, String message, PartitionState last, PartitionState next) {
         simulation.checker().fail(invariant, message + "; from " + last + " to " + next);
+    }
+
+    void onLeaderDoubted(int partition, int leaderEpoch) {
+        doubtedEpochs.computeIfAbsent(partition, _ -> new HashSet<>()).add(leaderEpoch);
     }
 
     /// Records a batch that the preferred leader balancer has proposed.
@@ -126,7 +133,8 @@ final class ReassignmentInvariantChecker {
     }
 
     /// A non-empty ELR stops all commits, and shows that the controller finds the ISR too small.
-    /// Only a replica that has restarted or has a torn tail enters it for another reason.
+    /// Only a replica that has restarted or has a torn tail enters it for another reason, or, for
+    /// one batch, a leader that a follower has reported as possibly incomplete.
     private void checkMinInsync(
             int partition, PartitionState last, PartitionState next, ClusterImage image) {
         int min = minInsync(next, image);
@@ -135,6 +143,9 @@ final class ReassignmentInvariantChecker {
                 .merge(next.leaderEpoch(), min, Math::max);
         var others = new HashSet<>(next.elr());
         others.removeAll(next.tornTails());
+        if (doubtedEpochs.getOrDefault(partition, Set.of()).contains(last.leaderEpoch())) {
+            last.leader().ifPresent(others::remove);
+        }
         others.removeAll(restartedElrMembers.getOrDefault(partition, Set.of()));
         if (next.isr().size() >= min && !others.isEmpty()) {
             fail("K1", "there is an ELR although " + min + " in-sync replicas suffice", last, next);

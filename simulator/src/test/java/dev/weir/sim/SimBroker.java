@@ -253,6 +253,12 @@ final class SimBroker {
         public void reportIncompleteLeader(
                 TopicIdPartition partition, ReplicaEffect.ReportIncompleteLeader kept) {
             engine.trace(node.id() + " p" + partition.partition() + " " + kept);
+            if (kept.isLossUncertain()) {
+                simulation
+                        .checker()
+                        .reassignments()
+                        .onLeaderDoubted(partition.partition(), kept.leaderEpoch());
+            }
             on(new LifecycleEvent.LeaderLacksRecords(partition, kept));
         }
     }

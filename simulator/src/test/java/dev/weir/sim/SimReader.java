@@ -233,6 +233,9 @@ final class SimReader {
                                     next(id, false);
                                 }
                             });
+            case FetchOutcome.Failed _ when node.isDying() -> {
+                // The power loss has interrupted a read that had to write buffered appends first.
+            }
             case FetchOutcome.Failed _ ->
                     simulation
                             .checker()
