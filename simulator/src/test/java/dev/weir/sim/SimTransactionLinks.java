@@ -14,6 +14,8 @@ import dev.weir.replica.core.transaction.TransactionalProducerIds;
 import dev.weir.replica.throttle.CatchUpThrottles;
 
 import java.nio.ByteBuffer;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 
 /// Carries the outgoing messages of a node in a [TransactionSimulation]: replication, requests to
 /// the controller, and the messages between transaction coordinators and participants.
@@ -54,6 +56,13 @@ final class SimTransactionLinks implements ReplicaLinks, ReplicaControllerChanne
     PartitionDependencies dependencies() {
         return new PartitionDependencies(
                 this, this, this::send, CatchUpThrottles.unlimited(), _ -> {});
+    }
+
+    /// Always confirms, which also exposes producers to the rejections of former leaders.
+    @Override
+    public CompletableFuture<Boolean> confirmLeadership(
+            TopicIdPartition partition, int leaderEpoch, OptionalLong receivedNs) {
+        return CompletableFuture.completedFuture(true);
     }
 
     /// Sends a transaction message to the leader in this node's metadata. Copies of it may arrive

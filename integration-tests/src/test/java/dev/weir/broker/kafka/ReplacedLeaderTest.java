@@ -5,21 +5,32 @@ import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import com.google.protobuf.ByteString;
+
+import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.FetchServiceGrpc;
+import dev.weir.api.v1.NewRecord;
+import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.api.v1.ReadRequest;
 import dev.weir.api.v1.ReadResponse;
+import dev.weir.api.v1.RecordSet;
+import dev.weir.api.v1.Sequence;
 import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.kafka.protocol.KafkaApi;
 import dev.weir.client.AdminResults;
+import dev.weir.client.ClientException;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
 import dev.weir.testkit.FreePorts;
 import dev.weir.testkit.TcpProxy;
 
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.protobuf.StatusProto;
 
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -35,9 +46,9 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 
-/// Tests that a node reports an offset beyond its log end as out of range only if it is still the
-/// partition leader. If it has been replaced without knowing it, the offset may exist on the new
-/// leader.
+/// Tests that a node reports an offset or a sequence number beyond its log only if it is still the
+/// partition leader. If it has been replaced without knowing it, the new leader may have the
+/// records.
 ///
 /// Node 1 is the only voter. Node 2 leads the partition at first, and reaches node 1 through a
 /// proxy that the test can block.
@@ -92,6 +103,24 @@ class ReplacedLeaderTest {
         await("node 2 forwards the read")
                 .ignoreExceptions()
                 .until(() -> read(2, 2).getRecords(0).getOffset() == 2);
+    }
+
+    /// Producer 7 wrote to both leaders, and producer 8 only to the new one.
+    @Test
+    void doesNotReportSequencesOfSuccessorAsMissing() {
+        createTopic(1, List.of(2, 1));
+        append(2, 7, 0);
+        await("a gap is reported").until(() -> rejection(2, 7, 2).equals("OUT_OF_ORDER_SEQUENCE"));
+        await("an unknown producer is reported")
+                .until(() -> rejection(2, 8, 1).equals("UNKNOWN_PRODUCER_ID"));
+
+        toVoter.holdAfter(0);
+        await("node 1 is elected").until(() -> leader().equals(OptionalInt.of(1)));
+        append(1, 7, 1);
+        append(1, 8, 0);
+
+        assertThat(rejection(2, 7, 2)).isEqualTo("NOT_LEADER");
+        assertThat(rejection(2, 8, 1)).isEqualTo("NOT_LEADER");
     }
 
     @Test
@@ -155,6 +184,31 @@ class ReplacedLeaderTest {
             var partition = response.responses().getFirst().partitions().getFirst();
             return Errors.forCode(partition.errorCode());
         }
+    }
+
+    private String rejection(int node, long producerId, int sequence) {
+        var failure =
+                catchThrowableOfType(
+                        StatusRuntimeException.class, () -> append(node, producerId, sequence));
+        return ClientException.Rejected.of(StatusProto.fromThrowable(failure)).reason();
+    }
+
+    private void append(int node, long producerId, int sequence) {
+        var records =
+                RecordSet.newBuilder()
+                        .addRecords(NewRecord.newBuilder().setValue(ByteString.copyFromUtf8("v")))
+                        .setSequence(
+                                Sequence.newBuilder()
+                                        .setProducerId(producerId)
+                                        .setBaseSequence(sequence));
+        var _ =
+                ProduceServiceGrpc.newBlockingStub(cluster.channel(node))
+                        .append(
+                                AppendRequest.newBuilder()
+                                        .setTopic(TopicRef.newBuilder().setName(TOPIC))
+                                        .setPartition(0)
+                                        .setRecords(records)
+                                        .build());
     }
 
     private ReadResponse read(int node, long offset) {

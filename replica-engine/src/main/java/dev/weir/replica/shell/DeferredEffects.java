@@ -4,12 +4,15 @@ package dev.weir.replica.shell;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.core.ReplicaEffect;
+import dev.weir.replica.core.partition.ReplicaRole;
+import dev.weir.replica.core.produce.ProduceOutcome;
 import dev.weir.replica.core.replication.ReplicaMessage;
 import dev.weir.replica.core.status.ReplicaStateSnapshot;
 
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayDeque;
+import java.util.OptionalLong;
 
 /// Holds back a partition's outgoing responses, replication messages and controller requests until
 /// the partition has made its new offsets and role visible to other threads. A recipient therefore
@@ -58,7 +61,7 @@ final class DeferredEffects {
         ReplicaEffect effect;
         while ((effect = effects.poll()) != null) {
             if (effect instanceof ReplicaEffect.CompleteProduce(var ticket, var outcome)) {
-                ((QueuedProduce) ticket).complete(outcome);
+                complete((QueuedProduce) ticket, outcome, view);
             } else if (effect instanceof ReplicaEffect.CompleteFetch(var ticket, var decision)) {
                 reader().applyDecision((QueuedFetch) ticket, view, decision);
             } else if (effect instanceof ReplicaEffect.Send(int toNode, var lane, var message)) {
@@ -74,6 +77,24 @@ final class DeferredEffects {
             } else {
                 throw new IllegalStateException("effect cannot be deferred: " + effect);
             }
+        }
+    }
+
+    /// A client that is told of missing records gives up its batches, or sends them again under a
+    /// new epoch, which can store them twice. Only a confirmed leader therefore reports them.
+    private void complete(
+            QueuedProduce produce, ProduceOutcome outcome, ReplicaStateSnapshot view) {
+        if (!outcome.reportsMissingRecords()) {
+            produce.complete(outcome);
+            return;
+        }
+        var notLeader = new ProduceOutcome.Rejected(view.leaderHint(), false);
+        if (view.role() instanceof ReplicaRole.Leader) {
+            produce.completeWith(
+                    reader().isConfirmedLeader(view, OptionalLong.empty())
+                            .thenApply(isConfirmed -> isConfirmed ? outcome : notLeader));
+        } else {
+            produce.complete(notLeader);
         }
     }
 

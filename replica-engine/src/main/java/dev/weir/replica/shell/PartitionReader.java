@@ -323,18 +323,23 @@ final class PartitionReader {
         var outcome =
                 new FetchOutcome.Corrupt(
                         command.offset(), OptionalLong.of(corrupt.nextOffset()), corrupt.reason());
-        var confirmation =
-                state.replicas().size() == 1
-                        ? CompletableFuture.completedFuture(true)
-                        : links.confirmLeadership(
-                                log.partition(), state.role().leaderEpoch(), command.receivedNs());
         var _ =
-                confirmation.thenAccept(
-                        isConfirmed ->
-                                fetch.complete(
-                                        isConfirmed
-                                                ? outcome
-                                                : new FetchOutcome.Rejected(state.leaderHint())));
+                isConfirmedLeader(state, command.receivedNs())
+                        .thenAccept(
+                                isConfirmed ->
+                                        fetch.complete(
+                                                isConfirmed
+                                                        ? outcome
+                                                        : new FetchOutcome.Rejected(
+                                                                state.leaderHint())));
+    }
+
+    /// See [ReplicaLinks#confirmLeadership]. A partition's only replica needs no confirmation.
+    CompletableFuture<Boolean> isConfirmedLeader(
+            ReplicaStateSnapshot state, OptionalLong receivedNs) {
+        return state.replicas().size() == 1
+                ? CompletableFuture.completedFuture(true)
+                : links.confirmLeadership(log.partition(), state.role().leaderEpoch(), receivedNs);
     }
 
     /// Returns a lookup that starts at an offset, or empty unless only the remote tier has that

@@ -19,6 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
 
 /// An in-flight produce request. Holds the batch until it is appended, and the listener until the
 /// request completes.
@@ -114,15 +115,35 @@ final class QueuedProduce implements ProduceTicket {
     /// Passes the outcome to the listener, and then releases the buffer if it is still held. Must
     /// be called only once.
     void complete(ProduceOutcome outcome) {
+        markCompleted();
+        notifyListener(outcome);
+        release();
+    }
+
+    /// Like [#complete], for an outcome that may arrive later and on another thread. The buffer is
+    /// released without waiting for it.
+    void completeWith(CompletableFuture<ProduceOutcome> outcome) {
+        if (outcome.isDone()) {
+            complete(outcome.resultNow());
+            return;
+        }
+        markCompleted();
+        release();
+        var _ = outcome.thenAccept(this::notifyListener);
+    }
+
+    private void markCompleted() {
         if (completed) {
             throw new IllegalStateException("a produce request was completed twice");
         }
         completed = true;
+    }
+
+    private void notifyListener(ProduceOutcome outcome) {
         try {
             listener.onOutcome(outcome);
         } catch (RuntimeException e) {
             LOG.error("A produce listener threw an exception", e);
         }
-        release();
     }
 }

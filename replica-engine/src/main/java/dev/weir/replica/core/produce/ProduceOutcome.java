@@ -10,6 +10,16 @@ import java.util.List;
 /// other than `Accepted` means that this attempt appended nothing.
 public sealed interface ProduceOutcome {
 
+    /// Returns whether the batch was rejected because the log lacks records that the client
+    /// expects. A leader that has been replaced without knowing it lacks those of its successor.
+    default boolean reportsMissingRecords() {
+        return switch (this) {
+            case OutOfOrderSequence _, UnknownProducerId _, ConditionOutsideLog _ -> true;
+            case OffsetMismatch(long baseOffset, long logEndOffset) -> baseOffset > logEndOffset;
+            default -> false;
+        };
+    }
+
     /// The batch is in the log, with the durability stated in the receipt.
     record Accepted(ProduceReceipt receipt) implements ProduceOutcome {}
 
