@@ -23,10 +23,8 @@ class ClusterLimitsTest {
     @SharedCluster private static TestCluster cluster;
 
     @Test
-    void everyNodeReportsItsLimitsAndTheGuidesDescribeThem() throws IOException {
-        var guides =
-                Files.readString(Path.of("../docs/guides/limits.md"))
-                        + Files.readString(Path.of("../docs/guides/memory.md"));
+    void everyNodeReportsItsLimitsAndTheGuideDescribesThem() throws IOException {
+        var guide = Files.readString(Path.of("../docs/guides/limits.md"));
         var json =
                 CliRunResult.await(
                         () -> run("cluster limits --output json", cluster.bootstrap()),
@@ -40,7 +38,7 @@ class ClusterLimitsTest {
                         .toList();
 
         assertThat(names).filteredOn("replicas"::equals).hasSize(3);
-        assertThat(names).filteredOn(name -> !guides.contains("`" + name + "`")).isEmpty();
+        assertThat(names).filteredOn(name -> !guide.contains("`" + name + "`")).isEmpty();
         assertThat(json).as("each node has registered its limit").doesNotContain("finalize");
         assertThat(run("cluster limits --node 9", cluster.bootstrap()).err()).contains("no node 9");
     }

@@ -15,8 +15,8 @@ import java.util.Optional;
 import java.util.function.IntConsumer;
 
 /// Tests that security can be enabled on a running cluster without losing or duplicating records.
-/// The test performs the rolling restarts in `docs/guides/securing-a-running-cluster.md` while gRPC
-/// and Kafka producers write.
+/// The test performs the rolling restarts in `docs/guides/security.md` while gRPC and Kafka
+/// producers write.
 @Tag("commands")
 class SecuringRunningClusterTest {
     @TempDir private Path directory;

@@ -21,8 +21,8 @@ import java.util.List;
 import java.util.Map;
 
 /// Tests `weir user`, `weir acl` and `weir quota`, and the backup of what these commands configure.
-/// It follows the procedures of `docs/guides/authorization.md`, against a node with `tls.dir`. Each
-/// test uses its own users.
+/// It follows the procedures of `docs/guides/security.md`, against a node with `tls.dir`. Each test
+/// uses its own users.
 @Tag("commands")
 @Timeout(120)
 class SecurityCommandsTest {

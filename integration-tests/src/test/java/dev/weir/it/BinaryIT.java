@@ -260,7 +260,7 @@ class BinaryIT {
     @Test
     @Tag("tools")
     void sharedUnpackDirectoryIsReusedByAnotherUser() throws IOException {
-        // Given the steps of docs/guides/operations.md, all run by the same user
+        // Given the steps of docs/guides/deploy.md, all run by the same user
         var sharedDirectory = Files.createDirectory(directory.resolve("lib")).toString();
         var data = Files.createDirectory(directory.resolve("data"));
         var environment = Map.of("WEIR_SHARED_DIR", sharedDirectory, "HOME", data.toString());

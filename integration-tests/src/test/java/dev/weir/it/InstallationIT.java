@@ -12,7 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
 
-/// Runs the installation commands of `docs/guides/operations.md` verbatim, as the users that the
+/// Runs the installation commands of `docs/guides/deploy.md` verbatim, as the users that the
 /// page specifies.
 ///
 /// The commands run in separate mount and network namespaces. Changes to `/etc`, `/usr/local` and
@@ -21,7 +21,7 @@ import java.util.regex.Pattern;
 @Tag("artifacts")
 class InstallationIT {
 
-    private static final Path PAGE = Path.of("../docs/guides/operations.md");
+    private static final Path PAGE = Path.of("../docs/guides/deploy.md");
     private static final Path DIST = Path.of("../packaging/target/dist").toAbsolutePath();
 
     private static final String ISOLATED_HOST_SETUP =
@@ -42,6 +42,22 @@ class InstallationIT {
             if id weir >/dev/null 2>&1; then userdel weir; fi
             ip link set lo up
             ip addr add 10.0.0.1/32 dev lo
+            """;
+
+    /// Configures and formats a single voter without TLS, as `weir format --help` describes.
+    private static final String MANUAL_SETUP =
+            """
+            cat >/etc/weir/weir.properties <<'END'
+            node.id=1
+            data.dir=/var/lib/weir
+            listen.address=10.0.0.1:9400
+            quorum.listen.address=10.0.0.1:9401
+            internal.listen.address=10.0.0.1:9402
+            insecure.listeners=client,internal,quorum
+            END
+            cd /
+            runuser -u weir -- weir format --config /etc/weir/weir.properties --new-cluster >"$1/format"
+            sed -n 's/^voter /quorum.voters=/p' "$1/format" >>/etc/weir/weir.properties
             """;
 
     /// Starts and stops the installed unit as systemd would.
@@ -69,26 +85,16 @@ class InstallationIT {
         install(
                 page,
                 "cd \"$1\"\n"
-                        + codeBlockAfter(page, "### Step 2: Create")
+                        + codeBlockAfter(page, "### Step 1: Create")
                                 .replace(",10.0.0.2,10.0.0.3", "")
                         + "cd prod\n"
-                        + codeBlockAfter(page, "### Step 3: Install")
+                        + codeBlockAfter(page, "### Step 4: Install")
                         + "cd /\n");
     }
 
     @Test
-    void documentedManualSetUpStartsNode() throws IOException {
-        var page = Files.readString(PAGE);
-        install(
-                page,
-                "cat >/etc/weir/weir.properties <<'END'\n"
-                        + codeBlockAfter(page, "#### Write")
-                        + "END\n"
-                        + "{\n"
-                        + codeBlockAfter(page, "#### Format")
-                        + "} >\"$1/format\"\n"
-                        + "sed -n 's/^voter /quorum.voters=/p' \"$1/format\""
-                        + " >>/etc/weir/weir.properties\n");
+    void nodeThatTheServiceUserHasFormattedStarts() throws IOException {
+        install(Files.readString(PAGE), MANUAL_SETUP);
     }
 
     /// Installs the binary, runs `setUp`, and checks that the service starts and unpacks only once.
@@ -98,7 +104,7 @@ class InstallationIT {
                         + "cd "
                         + DIST
                         + "\n"
-                        + codeBlockAfter(page, "### Step 1: Install")
+                        + codeBlockAfter(page, "### Step 3: Install")
                         + setUp
                         + SERVICE;
 
@@ -121,7 +127,7 @@ class InstallationIT {
     /// Returns the first code block after `heading`.
     private static String codeBlockAfter(String page, String heading) {
         var matcher =
-                Pattern.compile(Pattern.quote(heading) + ".*?\n```\n(.*?\n)```\n", Pattern.DOTALL)
+                Pattern.compile("(?s)" + Pattern.quote(heading) + ".*?```sh no-run\n(.*?)```")
                         .matcher(page);
         assertThat(matcher.find()).as(heading).isTrue();
         return matcher.group(1);

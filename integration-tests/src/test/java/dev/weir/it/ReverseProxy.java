@@ -21,9 +21,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
 
-/// Runs nginx, HAProxy or Traefik in front of a cluster, with the configuration that
-/// `docs/guides/proxies.md` shows. It replaces the addresses and paths, applies [ProxyTimeouts],
-/// and adds an access log, which shows whether a stream of any client has ended.
+/// Runs nginx, HAProxy or Traefik in front of a cluster, with its configuration from
+/// `packaging/proxies`. It replaces the addresses and paths, applies [ProxyTimeouts], and adds an
+/// access log, which shows whether a stream of any client has ended.
 ///
 /// Not thread-safe.
 final class ReverseProxy implements AutoCloseable {
@@ -34,11 +34,7 @@ final class ReverseProxy implements AutoCloseable {
         TRAEFIK
     }
 
-    private static final Path GUIDE = Path.of("../docs/guides/proxies.md");
-
-    /// Matches a code block whose first line is a comment with the name of its file.
-    private static final Pattern CONFIG_FILE =
-            Pattern.compile("```\\w+\n# (\\S+)\n(.*?)```", Pattern.DOTALL);
+    private static final Path CONFIGURATIONS = Path.of("../packaging/proxies");
 
     private static final Pattern STREAM_CALL =
             Pattern.compile(
@@ -57,7 +53,7 @@ final class ReverseProxy implements AutoCloseable {
 
     /// Starts the proxy. Does not wait until it listens.
     ///
-    /// @param nodes the addresses that replace the three of the guide
+    /// @param nodes the addresses that replace the three of the configuration
     ReverseProxy(Kind kind, Path parent, List<String> nodes, TestCertificates authority)
             throws IOException {
         this.kind = kind;
@@ -66,7 +62,7 @@ final class ReverseProxy implements AutoCloseable {
         log = parent.resolve(name + ".log");
         writePem("ingress.pem", authority.node(directory.resolve("ingress"), 99));
         writePem("user.pem", authority.user(directory.resolve("user"), ProxyRoute.USER));
-        writeFilesOfGuide(nodes);
+        copyConfiguration(nodes);
         writeProcessSettings();
         process = start();
     }
@@ -76,21 +72,29 @@ final class ReverseProxy implements AutoCloseable {
         append(file, Files.readString(profile.resolve("tls.key")));
     }
 
-    private void writeFilesOfGuide(List<String> nodes) throws IOException {
-        var guide =
-                Files.readString(GUIDE)
+    private void copyConfiguration(List<String> nodes) throws IOException {
+        try (var files = Files.list(CONFIGURATIONS.resolve(name))) {
+            for (var file : files.toList()) {
+                append(file.getFileName().toString(), adapt(Files.readString(file), nodes));
+            }
+        }
+    }
+
+    private String adapt(String configuration, List<String> nodes) {
+        var text =
+                configuration
                         .replace("0.0.0.0:8400", address(plaintextPort))
                         .replace("0.0.0.0:8443", address(ingressPort))
                         .replace("127.0.0.1:8401", address(sidecarPort))
                         .replace("weir.example.com", "localhost")
                         .replace("/etc/weir-proxy", directory.toString());
         for (int i = 0; i < nodes.size(); i++) {
-            guide = guide.replace("10.0.0." + (i + 1) + ":9400", nodes.get(i));
+            text = text.replace("10.0.0." + (i + 1) + ":9400", nodes.get(i));
         }
         if (!ProxyTimeouts.ARE_DEFAULTS) {
-            guide = guide.replace(" 50s", " " + ProxyTimeouts.PROXY_IDLE.toSeconds() + "s");
+            text = text.replace(" 50s", " " + ProxyTimeouts.PROXY_IDLE.toSeconds() + "s");
         }
-        CONFIG_FILE.matcher(guide).results().forEach(file -> append(file.group(1), file.group(2)));
+        return text;
     }
 
     /// Adds what a system's own configuration would provide.

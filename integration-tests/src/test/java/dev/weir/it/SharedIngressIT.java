@@ -46,7 +46,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /// Tests that a client without credentials cannot block the other users of an ingress that has the
-/// configuration of `docs/guides/proxies.md`. Each test starts a node that has seen no login yet.
+/// configuration in `packaging/proxies`. Each test starts a node that has seen no login yet.
 @Tag("proxies")
 class SharedIngressIT {
 

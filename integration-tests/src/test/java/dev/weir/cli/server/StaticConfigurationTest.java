@@ -37,7 +37,7 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /// Tests clusters that form from the nodes' configuration alone, without an operator formatting
-/// their storage first. See `docs/guides/static-configuration.md`.
+/// their storage first. See `docs/guides/containers.md`.
 @Tag("commands")
 class StaticConfigurationTest {
     private ClusterOperator operator;
