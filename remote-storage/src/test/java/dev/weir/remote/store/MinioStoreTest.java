@@ -24,7 +24,7 @@ import java.util.function.Consumer;
 @Tag("tiered-storage")
 @Isolated("changes the credentials in the system properties")
 class MinioStoreTest extends S3ServerContractTest {
-    private static final Path GUIDE = Path.of("../docs/guides/external-systems.md");
+    private static final Path GUIDE = Path.of("../docs/guides/storage.md");
 
     private static S3Server server;
 
