@@ -23,7 +23,29 @@ import java.util.function.ToDoubleFunction;
 /// ```
 ///
 /// The meters read counters that the client maintains anyway. They hold only weak references, so
-/// the registry does not keep a producer or consumer alive. `docs/guides/clients.md` lists them.
+/// the registry does not keep a producer or consumer alive.
+///
+/// In Prometheus, the names of counters have the suffix `_total`. The meters are:
+///
+/// - `weir_producer_delivered_records` (counter): Records that were acknowledged.
+/// - `weir_producer_delivered_bytes` (counter): Total size of the acknowledged batches, as sent.
+/// - `weir_producer_failed_records` (counter): Records that were rejected or timed out.
+/// - `weir_producer_used_memory_bytes` (gauge): Buffer memory held by records that are not yet
+///   acknowledged.
+/// - `weir_producer_delivery` (timer): Time from adding the first record of a batch to its
+///   acknowledgement, as a count and a sum.
+/// - `weir_producer_committed_transactions` (counter): Transactions that were committed.
+/// - `weir_producer_aborted_transactions` (counter): Transactions that were aborted, including
+///   those that were then repeated.
+/// - `weir_consumer_read_records` (counter): Records in the batches returned by polls.
+/// - `weir_consumer_read_bytes` (counter): Total stored size of the batches returned by polls.
+/// - `weir_consumer_lost_partitions` (counter): Partitions lost because the consumer was removed
+///   from its group. Should stay 0.
+/// - `weir_consumer_skipped_batches` (counter): Corrupt batches skipped because `skipCorrupt` is
+///   enabled. Should stay 0.
+/// - `weir_consumer_assigned_partitions` (gauge): Partitions assigned to the consumer.
+/// - `weir_consumer_lag_records` (gauge): Total lag of the assigned partitions in records, as of
+///   the last poll.
 public final class ClientMetrics {
 
     private ClientMetrics() {}

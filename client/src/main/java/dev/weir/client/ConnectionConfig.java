@@ -12,6 +12,10 @@ import java.util.regex.Pattern;
 /// The bootstrap servers, timeouts, routing and security with which a client connects to a cluster.
 /// Immutable. Start with [#of] or [#ofProfile] and adjust it with the `with...` methods.
 ///
+/// The default request timeout is longer than a leader election. It includes the transfer time, so
+/// increase it if one batch takes longer on the network. The connect timeout is short because the
+/// client can use another node instead.
+///
 /// @param bootstrapServers the `HOST:PORT` of at least one node; the client discovers the others
 /// @param requestTimeout how long a request may go without a response before it fails or, where
 ///   that is safe, is retried

@@ -32,6 +32,12 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Not thread-safe, except for [#wakeup] and [#skippedBatches]. After [#close()], polls and commits
 /// throw [ClientException.Closed].
+///
+/// If a partition loses records, as in an unclean election, the consumer first returns the records
+/// that it has already fetched. It then logs a warning and moves back to where the log diverged, so
+/// the application sees those offsets again with different records. If the application then commits
+/// one of these offsets that is not the current position, it counts as the offset of a lost record,
+/// and the group resumes where the log diverged.
 public interface Consumer extends AutoCloseable {
 
     /// Returns the records of the next batch, blocking until one is available. With automatic
@@ -91,6 +97,9 @@ public interface Consumer extends AutoCloseable {
     /// The transformer runs on virtual threads and receives the batches of each partition one at a
     /// time, in order. This method disables automatic commits for the rest of the consumer's life.
     /// It needs no transactional id, and no permission beyond those for the group and the topics.
+    ///
+    /// A transaction covers at most about 100 ms of processing. It begins after the transformer has
+    /// returned, so a slow call delays the other partitions, but does not block readers.
     ///
     /// @param concurrency the maximum number of concurrent transformer calls
     /// @param producer the settings for writing the results; must be idempotent with [Acks#ALL]

@@ -113,7 +113,8 @@ public final class ErrorReasons {
     public static final String WATCH_TOO_SLOW = "WATCH_TOO_SLOW";
     public static final String WRONG_CLUSTER = "WRONG_CLUSTER";
 
-    // Reasons that only the client reports. docs/guides/clients.md describes them.
+    // Reasons that only the client reports. ClientException describes them, except for
+    // CREDENTIALS_UNAVAILABLE: the token supplier kept failing, or its token was malformed.
     public static final String CLIENT_UNUSABLE = "CLIENT_UNUSABLE";
     public static final String CLOSED = "CLOSED";
     public static final String CREDENTIALS_UNAVAILABLE = "CREDENTIALS_UNAVAILABLE";

@@ -41,6 +41,9 @@ public record ProducerConfig(
     /// The defaults: [Acks#ALL], idempotent, no compression, 5 ms linger, 256 KiB batches, 32 MiB
     /// of buffer memory, 60 seconds `maxBlock`, a delivery timeout of 2 minutes, and
     /// [Partitioner#BY_KEY].
+    ///
+    /// At 100 MB/s, the buffer holds a third of a second of records, which is about the length of a
+    /// leader change.
     public static final ProducerConfig DEFAULT =
             new ProducerConfig(
                     Acks.ALL,

@@ -16,6 +16,15 @@ import java.util.function.Function;
 /// producer's pending records fail.
 ///
 /// Thread-safe.
+///
+/// Transient errors are retried until a timeout expires, with no limit on the number of attempts.
+/// The first delay is 10 to 50 ms, and later ones grow exponentially to at most about one second.
+/// These delays are not configurable. A stream that gets no keepalive message from its node for two
+/// intervals is treated as broken.
+///
+/// A JVM with few cores can deadlock if some virtual threads load classes while others search the
+/// class path. An application that starts on many virtual threads can avoid that with
+/// `-Djdk.virtualThreadScheduler.parallelism=64`.
 public interface WeirClient extends AutoCloseable {
 
     /// Creates a client. It does not contact the cluster until the first request.

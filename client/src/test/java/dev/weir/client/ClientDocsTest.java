@@ -3,7 +3,6 @@ package dev.weir.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -15,39 +14,35 @@ import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Checks that the code samples, test references, settings and metrics in `docs/guides/clients.md`
-/// match the code.
+/// Checks that the code samples in `docs/guides/clients.md` match the code, and that the Javadoc
+/// describes every admin method, setting and metric.
 class ClientDocsTest {
 
     private static final Path ROOT = Path.of("..");
     private static final Pattern CODE_SAMPLE = Pattern.compile("```java\n(.*?)```", Pattern.DOTALL);
-    private static final Pattern TEST = Pattern.compile("`(\\w+(?:Test|IT))\\.(\\w+)`");
-
-    private static String page;
-
-    @BeforeAll
-    static void read() {
-        page = read(ROOT.resolve("docs/guides/clients.md"));
-    }
+    private static final List<String> SAMPLE_SOURCES =
+            List.of(
+                    "client/src/test/java/dev/weir/samples/DocSamples.java",
+                    "client/src/test/java/dev/weir/samples/Main.java",
+                    "examples/client-test/src/test/java/com/example/bank/TransfersTest.java",
+                    "examples/spring-boot/src/test/java/com/example/shop/"
+                            + "WeirTestConfiguration.java");
 
     @Test
     void everyCodeSampleIsCompiled() {
-        var samplesSource = withoutSpace(source("DocSamples"));
-        var samples =
-                CODE_SAMPLE
-                        .matcher(page)
-                        .results()
-                        .map(found -> found.group(1))
-                        // The complete program at the top of the page is run by
-                        // DownstreamProjectIT instead.
-                        .filter(sample -> !sample.contains("void main("))
-                        .toList();
+        var page = read(ROOT.resolve("docs/guides/clients.md"));
+        var samplesSource =
+                SAMPLE_SOURCES.stream()
+                        .map(file -> withoutSpace(read(ROOT.resolve(file))))
+                        .collect(Collectors.joining());
+        var samples = CODE_SAMPLE.matcher(page).results().map(found -> found.group(1)).toList();
 
         assertThat(samples)
                 .hasSizeGreaterThan(4)
@@ -57,7 +52,7 @@ class ClientDocsTest {
     @ParameterizedTest
     @ValueSource(strings = {"Admin", "ReassignmentAdmin", "SecurityAdmin", "ShareGroupAdmin"})
     void everyAdminMethodAndBooleanIsDocumented(String type) {
-        var source = read(Path.of("src/main/java/dev/weir/client", type + ".java"));
+        var source = source(type);
         var methods =
                 Pattern.compile("((?: {4}///.*\n)*) {4}(?<=\n {4})\\w[^(]* (\\w+)\\(([^)]*)\\)")
                         .matcher(source)
@@ -67,27 +62,10 @@ class ClientDocsTest {
         assertThat(methods).isNotEmpty();
         for (var method : methods) {
             assertThat(method.group(1)).as("Javadoc of %s", method.group(2)).isNotEmpty();
-            if (type.equals("Admin")) {
-                assertThat(page).contains("`" + method.group(2) + "`");
-            }
             var flags = Pattern.compile("boolean (\\w+)").matcher(method.group(3));
             while (flags.find()) {
                 assertThat(method.group(1)).contains("@param " + flags.group(1));
-                assertThat(page).contains("| `" + flags.group(1) + "` |");
             }
-        }
-    }
-
-    @Test
-    void everyReferencedTestExists() {
-        var tests = TEST.matcher(page).results().toList();
-
-        assertThat(tests)
-                .hasSizeGreaterThan(10)
-                .extracting(MatchResult::group)
-                .doesNotHaveDuplicates();
-        for (var test : tests) {
-            assertThat(source(test.group(1))).contains("void " + test.group(2) + "(");
         }
     }
 
@@ -102,9 +80,10 @@ class ClientDocsTest {
                 ReaderConfig.class
             })
     void everySettingIsDocumented(Class<?> config) {
-        var section = page.split("### `" + config.getSimpleName() + "`")[1].split("\n##")[0];
+        var source = source(config.getSimpleName());
+        var javadoc = source.substring(0, source.indexOf("\npublic record "));
         for (var setting : config.getRecordComponents()) {
-            assertThat(section).contains("\n| `" + setting.getName() + "` |");
+            assertThat(javadoc).contains("\n/// @param " + setting.getName() + " ");
         }
     }
 
@@ -146,37 +125,21 @@ class ClientDocsTest {
 
     @Test
     void everyMeterIsDocumented() {
-        var names = Pattern.compile("\"(weir_\\w+)\"").matcher(source("ClientMetrics")).results();
+        var source = source("ClientMetrics");
+        var names = Pattern.compile("\"(weir_\\w+)\"").matcher(source).results();
 
         assertThat(names.map(name -> name.group(1)))
                 .isNotEmpty()
-                .allSatisfy(name -> assertThat(page).contains("\n| `" + name + "` |"));
+                .allSatisfy(name -> assertThat(source).contains("\n/// - `" + name + "` ("));
     }
 
     private static String withoutSpace(String text) {
         return text.replaceAll("\\s+", "");
     }
 
-    /// Returns the source code of a class in any module.
+    /// Returns the source code of a type of the public API.
     private static String source(String simpleName) {
-        try (var modules = Files.list(ROOT)) {
-            return modules.map(module -> module.resolve("src"))
-                    .filter(Files::isDirectory)
-                    .flatMap(sources -> find(sources, simpleName + ".java"))
-                    .map(ClientDocsTest::read)
-                    .findFirst()
-                    .orElseThrow(() -> new AssertionError("no class " + simpleName));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    private static Stream<Path> find(Path directory, String name) {
-        try (var files = Files.walk(directory)) {
-            return files.filter(file -> file.endsWith(name)).toList().stream();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return read(Path.of("src/main/java/dev/weir/client", simpleName + ".java"));
     }
 
     private static String read(Path file) {
