@@ -6,11 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.broker.foundation.config.BrokerConfigKey;
-import dev.weir.client.ConnectionConfig;
-import dev.weir.client.ConsumerConfig;
-import dev.weir.client.ProducerConfig;
-import dev.weir.client.ReaderConfig;
-import dev.weir.client.StartPosition;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.testkit.FreePorts;
 
@@ -23,46 +18,30 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.lang.ProcessBuilder.Redirect;
-import java.lang.reflect.RecordComponent;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Checks `docs/getting-started/from-kafka.md`. Runs the page's commands in order, against the node
-/// that the first two commands format and start, and compares the documented defaults with Weir's.
-/// The statements about Kafka's settings are checked in `log-engine`, which has Kafka's definitions
-/// on its test class path.
+/// Checks the tables of `docs/guides/kafka.md`. Runs the commands in order against a new node, and
+/// compares the documented defaults with Weir's. The statements about Kafka's settings are checked
+/// in `log-engine`, which has Kafka's definitions on its test class path.
 class FromKafkaDocTest {
 
-    private static final Path PAGE = Path.of("..", "docs", "getting-started", "from-kafka.md");
+    private static final Path PAGE = Path.of("..", "docs", "guides", "kafka.md");
     private static final Pattern COMMAND =
             Pattern.compile("`weir ([^`]+)`(?: \\(ends with (\\d)\\))?");
     private static final Pattern WORD = Pattern.compile("'([^']*)'|(\\S+)");
 
-    /// A placeholder for settings that have no default and that the application must supply.
-    private static final String GIVEN = "given";
-
-    private static final List<Record> CLIENT_DEFAULTS =
-            List.of(
-                    ConnectionConfig.of(ConnectionConfig.DEFAULT_BOOTSTRAP_SERVERS),
-                    ProducerConfig.DEFAULT,
-                    ConsumerConfig.of(GIVEN, GIVEN),
-                    ReaderConfig.DEFAULT);
-
     @TempDir private Path directory;
     private String address = "";
 
-    /// Starts five JVMs without an AOT cache. That takes 45 s on two slow cores, and several times
-    /// as long beside the other tests.
+    /// Starts two JVMs without an AOT cache, which is slow beside the other tests.
     @Test
     @Timeout(600)
     @Tag("tools")
@@ -80,13 +59,13 @@ class FromKafkaDocTest {
                 quorum.voters=1@127.0.0.1:%3$d
                 """
                         .formatted(address, FreePorts.next(), FreePorts.next()));
-        var commands =
-                COMMAND.matcher(Files.readString(PAGE))
-                        .results()
-                        .collect(Collectors.toCollection(ArrayList::new));
-        assertThat(commands).hasSizeGreaterThan(40);
-        check(commands.removeFirst());
-        var server = process(words(commands.removeFirst().group(1)));
+        var page = Files.readString(PAGE);
+        var table = page.substring(page.indexOf("## Commands"), page.indexOf("## Settings"));
+        var commands = COMMAND.matcher(table).results().toList();
+        assertThat(commands).hasSizeGreaterThan(20);
+        var format = run(words("format --config weir.properties --new-cluster"));
+        assertThat(format.code).as(format.output).isZero();
+        var server = process(words("server --config weir.properties"));
         try {
             assertThat(server.inputReader(UTF_8).readLine()).contains("\"ready\":true");
             for (var command : commands) {
@@ -178,7 +157,7 @@ class FromKafkaDocTest {
     void documentedSettingsExistWithStatedDefaults() throws IOException {
         var rows = settings().toList();
 
-        assertThat(rows).hasSizeGreaterThan(45);
+        assertThat(rows).hasSizeGreaterThan(10);
         assertThat(rows)
                 .allSatisfy(
                         row ->
@@ -207,45 +186,7 @@ class FromKafkaDocTest {
             return key.get().defaultText();
         }
         var fileKey = BrokerConfigKey.byName(setting);
-        return fileKey.isPresent()
-                ? Objects.requireNonNullElse(fileKey.get().defaultText(), "")
-                : text(valueOf(setting));
-    }
-
-    /// Returns the default of a Java client setting.
-    ///
-    /// @param member the setting's name, such as `ProducerConfig.linger`
-    private static Object valueOf(String member) {
-        for (var defaults : CLIENT_DEFAULTS) {
-            for (var component : defaults.getClass().getRecordComponents()) {
-                if (member.equals(
-                        defaults.getClass().getSimpleName() + "." + component.getName())) {
-                    return value(component, defaults);
-                }
-            }
-        }
-        throw new AssertionError("there is no setting " + member);
-    }
-
-    private static Object value(RecordComponent component, Record defaults) {
-        try {
-            return component.getAccessor().invoke(defaults);
-        } catch (ReflectiveOperationException e) {
-            throw new AssertionError(e);
-        }
-    }
-
-    private static String text(Object value) {
-        return switch (value) {
-            case null -> "None";
-            case Duration time -> time.toMillis() + " ms";
-            case StartPosition start -> start.getClass().getSimpleName().toLowerCase(Locale.ROOT);
-            case Enum<?> word -> word.name().toLowerCase(Locale.ROOT);
-            case List<?> list -> String.join(",", list.stream().map(String::valueOf).toList());
-            case Number number -> number.toString();
-            case Boolean flag -> flag.toString();
-            case String text -> text.equals(GIVEN) ? "" : text;
-            default -> "";
-        };
+        assertThat(fileKey).as("the setting %s", setting).isPresent();
+        return Objects.requireNonNullElse(fileKey.orElseThrow().defaultText(), "");
     }
 }

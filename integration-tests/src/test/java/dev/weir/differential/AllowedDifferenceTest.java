@@ -17,26 +17,26 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.regex.Pattern;
 
-/// Keeps the rules of the differential test consistent with their documentation, and checks that
-/// they do not hide other differences.
+/// Checks that the rules of the differential test are documented, and that they do not hide other
+/// differences.
 class AllowedDifferenceTest {
 
     private static final GeneratedRequest LIST_OFFSETS =
             new GeneratedRequest(ApiKeys.LIST_OFFSETS, 1, object("topics", list()));
 
     @Test
-    void documentationListsExactlyTheRulesOfTheTest() throws IOException {
-        var page = Files.readString(Path.of("..", "docs", "reference", "kafka-differences.md"));
-        var rows =
-                Pattern.compile("^\\| `([a-z-]+)` \\|.+\\|.+\\|.+\\|$", Pattern.MULTILINE)
-                        .matcher(page)
+    void everyRuleHasAComment() throws IOException {
+        var source = Path.of("src/test/java/dev/weir/differential/AllowedDifference.java");
+        var commented =
+                Pattern.compile("^ {4}/// .+\\n {4}([A-Z_]+)\\(", Pattern.MULTILINE)
+                        .matcher(Files.readString(source))
                         .results()
-                        .map(row -> row.group(1));
+                        .map(rule -> rule.group(1));
 
-        assertThat(rows)
+        assertThat(commented)
                 .containsExactlyInAnyOrderElementsOf(
                         Arrays.stream(AllowedDifference.values())
-                                .map(AllowedDifference::id)
+                                .map(AllowedDifference::name)
                                 .toList());
     }
 

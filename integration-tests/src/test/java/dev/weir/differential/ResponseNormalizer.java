@@ -14,7 +14,6 @@ import java.util.List;
 
 /// Replaces the values in one broker's responses that legitimately differ between clusters, such as
 /// ids, ports and the current time. All other fields are compared unchanged.
-/// `docs/reference/kafka-differences.md` lists these replacements.
 final class ResponseNormalizer {
 
     private static final String ZERO_ID = Uuid.ZERO_UUID.toString();

@@ -25,8 +25,19 @@ import java.util.stream.Stream;
 /// Compares how Kafka's client libraries behave on Weir and on Apache Kafka. Each library runs as
 /// four kinds of application (*roles*) through six disruptions (*events*), such as a killed node.
 ///
-/// `docs/reference/client-compatibility.md` describes the matrix, and "Run the client matrix" in
-/// `CONTRIBUTING.md` describes the system properties.
+/// Each system has three nodes. Each cell is one client instance with a topic of its own, which has
+/// two partitions and three replicas. The application makes one call at a time through a TCP proxy.
+/// After an error, it aborts its transaction if it has one, and continues with the same instance.
+///
+/// A producer passes if every acknowledged record is stored in order, and with idempotence only
+/// once. No aborted or partial transaction may be visible. A consumer must receive every committed
+/// record at least once and in order. The outcome is *ok* without errors, *recovers* if the
+/// instance continued after a failed call, *stops* after 30 s without progress, and *wrong data* if
+/// a check failed.
+///
+/// The test writes all results to `target/client-matrix.md`. With `-Dmatrix.update=true`, it also
+/// updates the summary in `docs/reference/kafka-compatibility.md`, so use that with all clients.
+/// `-Dmatrix.events=KILL,IDLE` and `-Dmatrix.clients=kafkajs,java-3` select cells.
 @Tag("client-matrix")
 class ClientMatrixIT {
     private static final int REPETITIONS = 3;
@@ -50,14 +61,16 @@ class ClientMatrixIT {
             runOnBoth("-repeated", repeated);
         }
 
-        var page =
-                Boolean.getBoolean("matrix.update")
-                        ? MatrixPage.FILE
-                        : Path.of("target/client-compatibility.md");
-        Files.writeString(page, new MatrixPage(weir, kafka).render(cells));
+        var page = new MatrixPage(weir, kafka);
+        var report = Path.of("target/client-matrix.md");
+        Files.writeString(report, page.report(cells));
+        var updated = page.render(cells);
+        if (Boolean.getBoolean("matrix.update")) {
+            Files.writeString(MatrixPage.FILE, updated);
+        }
 
         assertThat(cells.stream().filter(this::failsOnlyOnWeir))
-                .as("cells that fail only on Weir; see %s and %s", page, directory)
+                .as("cells that fail only on Weir; see %s and %s", report, directory)
                 .isEmpty();
         // A fault in the test itself would fail cells on both systems.
         assertThat(cells)

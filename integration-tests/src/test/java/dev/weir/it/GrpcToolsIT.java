@@ -22,6 +22,20 @@ import java.util.stream.Collectors;
 @Tag("clients")
 class GrpcToolsIT {
 
+    /// Follows the quickstart's commands. The watch ends at its time limit, and the last command
+    /// shows an error.
+    private static final String INSPECTION =
+            """
+            metadata="127.0.0.1:9400 weir.v1.MetadataService"
+            grpcurl -plaintext -d '{"topic":{"name":"orders"}}' $metadata/DescribeTopic
+            grpcurl -plaintext $metadata/DescribeQuorum
+            grpcurl -plaintext -d '{"at_offset":5}' $metadata/GetMetadata
+            grpcurl -plaintext -max-time 5 $metadata/WatchMetadata
+            weir proto protos
+            grpcurl -import-path protos -proto weir/v1/produce.proto describe weir.v1.ProduceService
+            grpcurl -plaintext -d '{"topic":{"name":"missing"}}' $metadata/DescribeTopic
+            """;
+
     @TempDir Path directory;
 
     @Test
@@ -67,15 +81,14 @@ class GrpcToolsIT {
     }
 
     @Test
-    void quickstartInspectsMetadataAndErrorsWithGrpcurl() throws IOException {
+    void grpcurlRunsQuickstartAndInspectsMetadataAndErrors() throws IOException {
         try (var node = TestCluster.singleNode(directory, Map.of());
                 var client = WeirClient.connect(node.address())) {
             client.admin().createTopic(NewTopic.of("orders", 1), false);
             var commands =
-                    codeBlocks("getting-started/quickstart.md", "grpcurl")
+                    (codeBlocks("getting-started/quickstart.md", "grpcurl") + INSPECTION)
                             .replace("127.0.0.1:9400", node.address());
 
-            // The watch ends at its time limit, and the last command shows an error.
             var output = shell(directory, "set +e\n" + commands + "true");
 
             assertThat(output.lines().map(String::strip).filter(line -> line.startsWith("Code:")))
@@ -91,7 +104,7 @@ class GrpcToolsIT {
 
     /// Returns the code of all blocks of a page below `docs` that contain `text`.
     private static String codeBlocks(String page, String text) throws IOException {
-        return Pattern.compile("(?ms)^```\\w*\n(.*?)^```")
+        return Pattern.compile("(?ms)^```[\\w -]*\n(.*?)^```")
                 .matcher(Files.readString(Path.of("../docs", page)))
                 .results()
                 .map(block -> block.group(1))

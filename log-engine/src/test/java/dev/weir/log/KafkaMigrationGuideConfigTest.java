@@ -18,12 +18,12 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// Checks the Kafka settings and defaults listed in `docs/getting-started/from-kafka.md` against
-/// Kafka's own definitions, which are available only to this module's tests. The page's statements
-/// about Weir are tested in `broker-node`.
+/// Checks the Kafka settings and defaults listed in `docs/guides/kafka.md` against Kafka's own
+/// definitions, which are available only to this module's tests. The page's statements about Weir
+/// are tested in `integration-tests`.
 class KafkaMigrationGuideConfigTest {
 
-    private static final Path PAGE = Path.of("..", "docs", "getting-started", "from-kafka.md");
+    private static final Path PAGE = Path.of("..", "docs", "guides", "kafka.md");
     private static final Pattern SETTING = Pattern.compile("`([a-z]+(?:\\.[a-z]+)*)`");
 
     private static final List<ConfigDef> DEFINITIONS =
@@ -54,7 +54,7 @@ class KafkaMigrationGuideConfigTest {
     void documentedSettingsExistInKafkaUnlessMarkedRemoved() throws IOException {
         var rows = rows().stream().filter(row -> !row.settings().isEmpty()).toList();
 
-        assertThat(rows).hasSizeGreaterThan(60);
+        assertThat(rows).hasSizeGreaterThan(10);
         for (var row : rows) {
             boolean isRemoved = row.cells().toString().contains("Removed from Kafka");
             assertThat(row.settings())
@@ -73,7 +73,7 @@ class KafkaMigrationGuideConfigTest {
                         .filter(row -> row.cells().size() == 6 && row.cells().get(1).contains("`"))
                         .toList();
 
-        assertThat(rows).hasSizeGreaterThan(30);
+        assertThat(rows).hasSizeGreaterThan(5);
         assertThat(rows)
                 .allSatisfy(
                         row ->

@@ -24,31 +24,31 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// Checks that the table in `docs/guides/kafka.md` lists the APIs and versions in a node's
-/// `ApiVersions` response.
+/// Checks that the table in `docs/reference/kafka-compatibility.md` lists the APIs and versions in
+/// a node's `ApiVersions` response.
 class KafkaApiDocTest {
 
+    private static final String PAGE = "reference/kafka-compatibility.md";
     private static final String TABLE = "<!-- A test writes this table. -->\n";
 
     @SharedCluster private static TestNode node;
 
     @Test
     void docListsSupportedApisAndVersions() throws IOException {
-        var page = Files.readString(Path.of("..", "docs", "guides", "kafka.md"));
+        var page = Files.readString(Path.of("..", "docs", PAGE));
         assertThat(page).contains(TABLE);
         var prefix = page.substring(0, page.indexOf(TABLE) + TABLE.length());
-        var table = new StringBuilder("\n| request | key | versions |\n|---|---:|---|\n");
+        var table = new StringBuilder("\n| Request | Versions |\n|---|---|\n");
         for (var api : versions(node.node().port()).apiKeys()) {
             table.append(
-                    "| %s | %d | %d to %d |%n"
+                    "| %s | %d-%d |%n"
                             .formatted(
                                     KafkaApiNames.of(KafkaApi.find(api.apiKey()).orElseThrow()),
-                                    api.apiKey(),
                                     api.minVersion(),
                                     api.maxVersion()));
         }
 
-        GeneratedDocChecker.check("guides/kafka.md", prefix + table);
+        GeneratedDocChecker.check(PAGE, prefix + table);
     }
 
     private static ApiVersionsResponseData versions(int port) throws IOException {

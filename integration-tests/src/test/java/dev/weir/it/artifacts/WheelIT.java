@@ -20,7 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/// Installs the Python wheel, and runs the README's example unchanged against the container image.
+/// Installs the Python wheel, and runs a producer and a consumer against the container image.
 @Tag("artifacts")
 class WheelIT {
 
@@ -38,6 +38,26 @@ class WheelIT {
             import importlib, pkgutil, weir.v1
             for module in pkgutil.iter_modules(weir.v1.__path__, "weir.v1."):
                 importlib.import_module(module.name)
+            """;
+
+    private static final String APPLICATION =
+            """
+            import grpc, queue
+            from weir.v1 import group_pb2, group_pb2_grpc, produce_pb2, produce_pb2_grpc
+
+            channel = grpc.insecure_channel("127.0.0.1:9400")
+            orders = [{"key": b"customer-7", "value": item} for item in (b"tea", b"milk", b"bread")]
+            produce_pb2_grpc.ProduceServiceStub(channel).Append(
+                produce_pb2.AppendRequest(topic={"name": "orders"}, records={"records": orders}))
+
+            requests = queue.SimpleQueue()
+            start = {"group": "billing", "subscription": {"topics": ["orders"]}}
+            requests.put(group_pb2.ConsumeRequest(start=start))
+            groups = group_pb2_grpc.GroupServiceStub(channel)
+            for delivery in groups.Consume(iter(requests.get, None)):
+                for record in delivery.records:
+                    print(record.offset, record.value.decode())
+                requests.put(group_pb2.ConsumeRequest(processed=delivery.delivery_id))
             """;
 
     @TempDir static Path imageDirectory;
@@ -71,7 +91,7 @@ class WheelIT {
     /// @param interpreter a Python with the oldest or the newest libraries that the wheel accepts
     @ParameterizedTest
     @ValueSource(strings = {OLDEST, "python-newest"})
-    void installsIntoFreshEnvironmentAndRunsReadmeExample(String interpreter) throws Exception {
+    void installsIntoFreshEnvironmentAndRunsApplication(String interpreter) throws Exception {
         var wheel = ReleaseFiles.find("*.whl");
         var python = createEnvironment(interpreter);
 
@@ -88,10 +108,16 @@ class WheelIT {
             dev.awaitReady();
             dev.exec("weir topic create orders --partitions 3");
             var network = "--net=" + dev.networkNamespace();
-            var code = ReleaseFiles.codeBlock("README.md", "python");
             var errors = directory.resolve("errors");
             var example =
-                    new ProcessBuilder("nsenter", network, "timeout", "60", python, "-Iuc", code)
+                    new ProcessBuilder(
+                                    "nsenter",
+                                    network,
+                                    "timeout",
+                                    "60",
+                                    python,
+                                    "-Iuc",
+                                    APPLICATION)
                             .redirectError(errors.toFile())
                             .start();
             try {
