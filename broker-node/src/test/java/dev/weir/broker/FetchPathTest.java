@@ -49,7 +49,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 
-/// Keeps `docs/internals/request-paths.md` accurate. The test fetches from a local partition, and
+/// Keeps `docs/internals/architecture.md` accurate. The test fetches from a local partition, and
 /// compares the broker's actual call stacks with the calls that the document lists for a fetch.
 class FetchPathTest {
 
@@ -102,8 +102,8 @@ class FetchPathTest {
 
     @Test
     void documentListsAtMostSevenClasses() throws IOException {
-        var document = Files.readString(Path.of("../docs/internals/request-paths.md"));
-        var section = document.split("\n## Fetch path\n")[1].split("\n#")[0];
+        var document = Files.readString(Path.of("../docs/internals/architecture.md"));
+        var section = document.split("\n### Fetch path\n")[1].split("\n#")[0];
 
         var classes =
                 Pattern.compile("(?m)^\\| \\d+ \\| `[a-z/]*(\\w+)`")

@@ -12,12 +12,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// Checks that `docs/internals/ratis.md`, which lists Weir's workarounds for the Raft library
-/// Apache Ratis, is up to date. For example, every class and test that the page names must exist.
+/// Checks that `docs/internals/architecture.md#ratis`, which lists Weir's workarounds for the Raft
+/// library Apache Ratis, is up to date. For example, every class and test that it names must exist.
 class RatisDocTest {
 
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
-    private static final Path PAGE = ROOT.resolve("docs/internals/ratis.md");
+    private static final Path PAGE = ROOT.resolve("docs/internals/architecture.md");
     private static final Pattern NAME = Pattern.compile("`([A-Z]\\w+)(?:#(\\w+))?`");
 
     @Test
@@ -26,7 +26,7 @@ class RatisDocTest {
         for (var module : List.of("metadata-quorum", "broker-services", "integration-tests")) {
             sources.addAll(filesIn(ROOT.resolve(module, "src")));
         }
-        var names = NAME.matcher(Files.readString(PAGE)).results().toList();
+        var names = NAME.matcher(section()).results().toList();
         assertThat(names).hasSizeGreaterThan(50);
 
         for (var name : names) {
@@ -40,21 +40,25 @@ class RatisDocTest {
 
     @Test
     void namesATestInEveryRow() throws IOException {
-        var rows = Files.readAllLines(PAGE).stream().filter(line -> line.startsWith("|")).skip(2);
+        var rows = section().lines().filter(line -> line.startsWith("|")).skip(2);
 
         assertThat(rows).isNotEmpty().allMatch(row -> row.matches(".* `\\w+Test#\\w+` \\|"));
     }
 
     @Test
     void listsEveryClassThatUsesReflection() throws IOException {
-        var page = Files.readString(PAGE);
+        var section = section();
 
         for (var file : filesIn(Path.of("src/main/java/dev/weir/metadata/quorum"))) {
             if (Files.readString(file).contains("setAccessible")) {
-                assertThat(page)
+                assertThat(section)
                         .contains("`" + file.getFileName().toString().replace(".java", "`"));
             }
         }
+    }
+
+    private static String section() throws IOException {
+        return Files.readString(PAGE).split("\n## Ratis\n")[1].split("\n## ")[0];
     }
 
     private static List<Path> filesIn(Path directory) throws IOException {
