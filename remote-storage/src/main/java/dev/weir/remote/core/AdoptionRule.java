@@ -14,13 +14,18 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// Compares the manifests in the store with the committed version V, to detect metadata that was
-/// rolled back and clusters that run from copied disks (ADR 0066). Stateless.
+/// Keeps a leader from building on an outdated manifest, and thereby deleting newer records. That
+/// could happen after the metadata was rolled back, or in a cluster that runs from copied disks
+/// (ADR 0066). Stateless.
 ///
-/// Within one history, manifest V exists, and no manifest is above V+1. Anything else proves that
-/// the store has a newer history. A manifest of V+1, or one that a restore has written, is usually
-/// just uncommitted. It is adopted only if it has records that are in neither tier. It is given up
-/// only if the log has its records too, or an unclean election has already given them up.
+/// This class compares the manifests in the store with the committed version V. Within one history,
+/// manifest V exists, and no manifest is above V+1. Anything else proves that the store has a newer
+/// history.
+///
+/// A manifest of V+1, or one that a restore has written, is usually just uncommitted. The leader
+/// *adopts* it, which means that it commits it, only if it has records that are in neither tier.
+/// The leader gives it up only if the local log has its records too, or an unclean election has
+/// already given them up.
 public final class AdoptionRule {
 
     /// A restore writes its objects for a version that is further than this above the target's.

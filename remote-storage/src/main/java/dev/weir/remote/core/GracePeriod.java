@@ -7,12 +7,14 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/// Decides when garbage may be deleted: after it has been garbage for `remote.log.delete.delay.ms`
-/// (ADR 0066). Immutable.
+/// Delays the deletion of a remote log's garbage, which are the objects that its manifest no longer
+/// needs. A cluster that runs from copied disks then cannot destroy the original's records at once.
+/// An object may be deleted after it has been garbage for `remote.log.delete.delay.ms` (ADR 0066).
+/// Immutable.
 ///
-/// A collection that finds garbage writes a [CommitCheckpoint]. Once that is older than the delay,
-/// it is *due*, and the objects that were garbage in its version may be deleted. Losing a
-/// checkpoint only postpones deletions.
+/// To measure that time, a collection that finds garbage writes a [CommitCheckpoint]. Once that is
+/// older than the delay, it is *due*, and the objects that were garbage in its version may be
+/// deleted. Losing a checkpoint only postpones deletions.
 public final class GracePeriod {
 
     /// Garbage outlasts the delay by at most the time between two checkpoints.

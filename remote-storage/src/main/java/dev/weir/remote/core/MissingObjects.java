@@ -7,16 +7,17 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SequencedSet;
 
-/// Tracks what a leader knows about the missing objects of its remote log, and whether that
-/// knowledge is current. Not thread-safe.
+/// Tracks which objects of a remote log are missing from the store, so that local retention does
+/// not delete the only copy of their records. Not thread-safe.
 ///
-/// A *search* compares the manifest with a listing of the store. If a reader misses an object,
-/// others may have been deleted with it. Its report therefore invalidates the last search, and also
-/// a running one, whose listing may be older than the deletion.
+/// A *search* compares the manifest with a listing of the store, and local retention waits for a
+/// current search. If a reader misses an object, others may have been deleted with it. Its report
+/// therefore invalidates the last search, and also a running one, whose listing may be older than
+/// the deletion.
 ///
-/// Readers retry, and local retention waits for a current search. A report of *known* damage is
-/// therefore deferred until ten minutes after that search has ended. Otherwise one reader could
-/// fill the disks. Damage is known if a reader has reported it before, or if the last search
+/// Readers retry, so one reader could suspend local retention until the disks are full. A report of
+/// *known* damage is therefore deferred until ten minutes after the search that local retention
+/// waited for has ended. Damage is known if a reader has reported it before, or if the last search
 /// [spans][LostOffsets#spans] it.
 ///
 /// A store may list any number of objects that it cannot serve, and no search finds those. All

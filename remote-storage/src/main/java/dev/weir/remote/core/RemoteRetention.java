@@ -10,11 +10,12 @@ import java.util.ArrayDeque;
 import java.util.Optional;
 import java.util.function.Function;
 
-/// Applies the total retention to a remote log. Stateless.
+/// Decides which objects of a remote log have expired under the *total retention*, which limits the
+/// local and the remote tier together. Stateless.
 ///
-/// The size counts committed remote bytes and the local segments above them, so neither a failed
-/// upload nor the overlap of the tiers expires anything. The remote log keeps the records that the
-/// local log keeps, because they would otherwise be uploaded again once it is empty.
+/// The size of the log counts committed remote bytes and the local segments above them, so neither
+/// a failed upload nor the overlap of the tiers expires anything. The remote log keeps the records
+/// that the local log keeps, because they would otherwise be uploaded again once it is empty.
 public final class RemoteRetention {
 
     private RemoteRetention() {}

@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 
 import java.util.Optional;
 
-/// The repair of missing data objects from the leader's log, during one job. Not thread-safe.
+/// Rebuilds missing data objects from the leader's log, during one job. Not thread-safe.
 ///
 /// An object's bytes depend only on its batches and their transactions. It is therefore written
 /// again under its own key, which needs no commit, and is safe on a deposed leader.

@@ -23,10 +23,12 @@ import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/// One pass over a partition's objects, which deletes the garbage whose [GracePeriod] has ended,
-/// and repairs or reports missing objects. No other code deletes an object of a tiered topic. It
-/// deletes nothing if a page is unreadable, or after a failure, but still looks for missing
-/// objects. Not thread-safe.
+/// Cleans up a partition's remote log in one pass over its objects. The pass deletes the garbage
+/// whose [GracePeriod] has ended, and repairs or reports missing objects. No other code deletes an
+/// object of a tiered topic. Not thread-safe.
+///
+/// If a page of the manifest is unreadable, or after a failure, the pass deletes nothing, but still
+/// looks for missing objects.
 ///
 /// A partition can have more objects than a node can keep track of. Their hashes are therefore
 /// divided into slots, and a pass handles the manifests and a range of slots.

@@ -14,7 +14,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
-/// Deletes the objects that a topic's tombstone covers. Blocks on the store.
+/// Deletes the objects of a topic that was deleted or is no longer tiered, as far as the topic's
+/// tombstone in the metadata covers them. Blocks on the store.
 ///
 /// A cluster that runs from copied disks has the original's prefix, so its tombstone may cover
 /// objects that the original uses. Nothing is deleted if a manifest shows that.

@@ -4,7 +4,8 @@ package dev.weir.replica.core;
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.RemoteLogState;
 
-/// Relates a replica's local log to the part of its partition that is in remote storage.
+/// Decides how a replica's local log relates to the part of its partition that is in remote
+/// storage, and in particular whether a new leader can continue that remote log.
 ///
 /// Only committed records are uploaded, so a cleanly elected leader always continues the remote
 /// log. After an unclean election or a restore, the leader may end below the remote log, or have

@@ -19,10 +19,10 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
-/// Sorts the aliases and custom properties in the text that Apache Avro prints.
+/// Produces the normalized text of an Avro schema, by which the registry recognizes a schema that
+/// it already has. It sorts the aliases and custom properties in the text that Apache Avro prints.
 ///
-/// The registry recognizes a known schema by the result, so any change to it gives existing schemas
-/// new ids.
+/// Any change to the result gives existing schemas new ids.
 final class Normalizer {
 
     private static final Set<String> TYPE_ATTRIBUTES =

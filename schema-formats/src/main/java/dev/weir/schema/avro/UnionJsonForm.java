@@ -9,11 +9,13 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 
-/// Decides which values of a union need the wrapper `{"branch": value}` in JSON.
+/// Decides how the values of an Avro union are written in JSON, so that the conversion back finds
+/// the same branch.
 ///
-/// A value is *bare*, without the wrapper, if its JSON type identifies the branch. A wrapper is an
-/// object, so a record or map is bare only if no value of the union can need a wrapper. Both
-/// directions of the conversion use this table, so the branch is never guessed from the contents.
+/// A value can name its branch with the wrapper `{"branch": value}`. It is *bare*, without the
+/// wrapper, if its JSON type identifies the branch. A wrapper is an object, so a record or map is
+/// bare only if no value of the union can need a wrapper. Both directions of the conversion use
+/// this table, so the branch is never guessed from the contents.
 final class UnionJsonForm {
 
     static final UnionJsonForm EMPTY = new UnionJsonForm(List.of());

@@ -9,9 +9,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
-/// A property whose value selects the only alternative of a union that an object can match, such as
-/// the `type` of an event. With it, the work for an object does not grow with the size of the
-/// union. Immutable.
+/// Speeds up the validation of a union by finding the only alternative that an object can match. A
+/// *discriminator* is a property whose value selects that alternative, such as the `type` of an
+/// event. With it, the work for an object does not grow with the size of the union. Immutable.
 ///
 /// @param alternatives by the [JsonValues#key] of the property's value
 record Discriminator(String property, Map<String, Subschema> alternatives) {

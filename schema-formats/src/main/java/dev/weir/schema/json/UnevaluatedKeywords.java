@@ -8,11 +8,14 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/// Approximates `unevaluatedProperties` and `unevaluatedItems` by a subschema with
-/// `additionalProperties` and `items`, which the compatibility rules can compare.
+/// Lets the compatibility check handle `unevaluatedProperties` and `unevaluatedItems`. It
+/// approximates them by a subschema with `additionalProperties` and `items`, which the
+/// compatibility rules can compare.
 ///
-/// The evaluated properties depend on the alternatives that a value matches. To stay on the safe
-/// side, a reader evaluates only those of its `allOf`, and a writer those of all alternatives.
+/// These keywords apply to the properties and items that no other keyword has evaluated, which
+/// depends on the alternatives that a value matches. The approximation must never make an
+/// incompatible change look compatible. For a reader's schema, only the properties of its `allOf`
+/// therefore count as evaluated, and for a writer's schema those of all alternatives.
 final class UnevaluatedKeywords {
 
     private static final List<Applicator> POSSIBLE_PARTS =

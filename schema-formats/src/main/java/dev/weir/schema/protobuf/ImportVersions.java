@@ -20,11 +20,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// Chooses one registered version for each import path, because generated code has only one file
-/// with a path. Not thread-safe.
+/// Chooses one registered version for each import path of a Protobuf schema. Not thread-safe.
 ///
-/// A file's own reference replaces the earlier versions of the same subject that its imports refer
-/// to. Any other two files with one path must have the same text.
+/// A schema's direct and indirect references can name different versions for the same path, but
+/// generated code has only one file with that path. A file's own reference therefore replaces the
+/// earlier versions of the same subject that its imports refer to. Any other two files with one
+/// path must have the same text.
 final class ImportVersions {
     private final SchemaSource source;
     private final WorkBudget budget;

@@ -39,10 +39,11 @@ import java.util.UUID;
 
 /// Translates the partitions of one [SessionRequest] for the service, and builds the response.
 ///
-/// Any node could serve any partition, but the records would then cross the network twice. Unless
-/// it is a gateway, a node therefore refers the client to the leader. It still applies the
-/// acknowledgements in that request. It then returns the session's other records of the partition,
-/// because clients discard the acknowledgements that they have for a former leader.
+/// A request can name a partition that another node leads. This node could serve it, but the
+/// records would then cross the network twice. Unless it is a gateway, the node therefore refers
+/// the client to the leader, and still applies the acknowledgements in that request. Clients
+/// discard the acknowledgements that they have for a former leader, so the node then gives the
+/// session's other records of the partition back to the group.
 ///
 /// Not thread-safe: used only on the connection's event loop.
 final class InFlightShareFetch {

@@ -8,8 +8,10 @@ import dev.weir.metadata.image.RecoveryAcknowledgement;
 
 import java.util.UUID;
 
-/// Decides what tiered storage holds back until an operator has acknowledged a quorum recovery (ADR
-/// 0066). The recovered metadata may lack uploads, a topic's tiering and even the bucket, so it
+/// Protects tiered records after a quorum recovery, by deciding which reads and deletions must wait
+/// until an operator has acknowledged the recovery (ADR 0066).
+///
+/// The recovered metadata may lack uploads, a topic's tiering and even the bucket. It therefore
 /// proves neither that a record has expired nor that an object is garbage. Stateless.
 public final class RecoveryHold {
 

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.remote;
 
-/// The queues among which an owner's time on the upload threads is divided. After an election,
-/// thousands of partitions have small jobs, and the others must not wait for all of them.
+/// Separates the jobs of tiered storage into queues, called *lanes*, so that urgent jobs do not
+/// wait behind routine ones. After an election, thousands of partitions have small jobs, and the
+/// other partitions must not wait for all of them. An owner's time on the upload threads is
+/// therefore divided among the lanes.
 public enum UploadLane {
     /// Partitions whose backlog fills an object.
     BACKLOG,

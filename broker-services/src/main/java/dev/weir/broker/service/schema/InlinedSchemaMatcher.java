@@ -19,12 +19,14 @@ import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/// Finds the version with references for a request that has none. A generated Avro class, for
-/// example, defines all its types inline.
+/// Recognizes a registered schema in a request that defines its referenced types inline. A
+/// generated Avro class, for example, sends one text with all its types, although the subject's
+/// version has references to other subjects.
 ///
-/// The stored fingerprints cannot show such a match. This class parses a version when a request
-/// first needs it, and keeps the fingerprint of its text without references. The caller needs no
-/// permission for the referenced subjects, because it has sent their content.
+/// The stored fingerprints cover the references, so they cannot show such a match. This class
+/// therefore parses a version when a request first needs it, and keeps the fingerprint of its text
+/// without references. The caller needs no permission for the referenced subjects, because it has
+/// sent their content.
 ///
 /// Thread-safe.
 final class InlinedSchemaMatcher {

@@ -6,7 +6,8 @@ import dev.weir.broker.service.schema.model.SchemaError;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.schema.WorkBudget;
 
-/// The work on one schema for which a node has enough heap.
+/// The most work on one schema for which a node has enough heap, in steps of a [WorkBudget]. The
+/// registry uses it to reject a new schema that some node could not parse.
 ///
 /// The limit that makes a schema invalid, [WorkBudget#SCHEMA_STEPS], is the same on every node, and
 /// fits into a heap of 256 MB. A node with less can lack the memory for a valid schema. Every node

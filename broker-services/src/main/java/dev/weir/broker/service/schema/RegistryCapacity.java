@@ -5,11 +5,14 @@ import dev.weir.broker.foundation.limits.memory.TopicMemory;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicLimits;
 
-/// Computes how large the registry's state may grow, so that every node that can become its
-/// coordinator could reserve it beside its partitions.
+/// Computes the size limit of the schema registry's state.
 ///
-/// A node's memory is inferred from the number of replicas that it reports it can host. In turn,
-/// [TopicLimits#replicasOfNode] keeps later replicas from taking the state's memory. Stateless.
+/// The coordinator holds the whole state in memory. Every node that can become the coordinator must
+/// therefore be able to reserve that memory beside its partitions. A node's memory is inferred from
+/// the number of replicas that it reports it can host. In turn, [TopicLimits#replicasOfNode] keeps
+/// later replicas from taking the state's memory.
+///
+/// Stateless.
 final class RegistryCapacity {
     /// The cache's minimum is about this fraction of the memory for replicas.
     private static final int CACHE_DIVISOR = 27;

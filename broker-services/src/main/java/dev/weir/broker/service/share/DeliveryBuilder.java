@@ -16,12 +16,13 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/// Matches the acquired offsets of one partition with the batches that are read from its log.
+/// Builds one partition's part of a delivery, by matching the offsets that a session has acquired
+/// with the batches that are read from the log.
 ///
-/// Retention or compaction may have removed a record since the group learned of it. Reporting an
-/// offset as a gap finishes it for good, so that requires proof: the offset is below the log start
-/// offset, or a successful read has passed over it. Any other offset that was not read is given
-/// back for a later delivery.
+/// Retention or compaction may have removed a record since the group learned of it. Such an offset
+/// is reported as a *gap*, which finishes it for good. A gap therefore requires proof: the offset
+/// is below the log start offset, or a successful read has passed over it. Any other offset that
+/// was not read is given back for a later delivery.
 ///
 /// Not thread-safe.
 final class DeliveryBuilder {

@@ -21,11 +21,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/// Handles each [RemoteLogCommand].
+/// Decides at the controller whether to accept each [RemoteLogCommand], such as a leader's commit
+/// of a new manifest for tiered storage.
 ///
-/// Some object stores ignore conditional writes, so the controller fences uploads: it accepts a
-/// manifest only in the current leader epoch, and only in place of the version that the leader
-/// built on. Every later leader is therefore elected on an image that contains the commit.
+/// A deposed leader can still upload, and some object stores ignore conditional writes. The
+/// controller therefore fences uploads: it accepts a manifest only in the current leader epoch, and
+/// only in place of the version that the leader built on. Every later leader is thus elected on an
+/// image that contains the commit.
 final class RemoteLogDecider {
 
     /// The numbers of a restored or adopted manifest come from the object store. These limits keep

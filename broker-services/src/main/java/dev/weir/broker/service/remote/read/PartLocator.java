@@ -6,8 +6,12 @@ import dev.weir.replica.RemoteReader;
 
 import org.jspecify.annotations.Nullable;
 
-/// Finds the part of a remote log that a read needs next, from the lowest cached level that
-/// contains its offset. A read therefore never depends on more than one entry staying in the cache.
+/// Finds the [RemotePart] that a read of a remote log needs next: the manifest, a page, an index or
+/// a chunk.
+///
+/// The parts form a tree, and the cache may evict any of them. The search therefore starts at the
+/// lowest cached level that contains the offset, so that a read never depends on more than one
+/// entry staying in the cache.
 ///
 /// Not thread-safe: used under the lock of the [DownloadScheduler].
 record PartLocator(ChunkCache cache) {

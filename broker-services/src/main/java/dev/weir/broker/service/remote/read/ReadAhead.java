@@ -6,12 +6,14 @@ import dev.weir.replica.RemoteReader;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Downloads the chunks that follow one that was read to its end, also from the next objects.
+/// Keeps a sequential reader of a remote log from waiting for each download. When a chunk has been
+/// read to its end, this class downloads the following chunks, also from the next objects.
 ///
-/// It keeps no state per reader. Instead, each chunk passes its window on to the following ones. A
-/// single read costs one extra chunk, and a sequential reader soon has the *base window*. The
-/// window exceeds that only while chunks arrive late. A slow reader thus causes small requests,
-/// which occupy the CPU and the network only briefly, and a fast one has several large requests in
+/// The *window* is the number of bytes to download ahead. No state is kept per reader. Instead,
+/// each chunk passes its window on to the following ones. A single read costs one extra chunk, and
+/// a sequential reader soon has the *base window*, a fixed part of the largest one. The window
+/// exceeds that only while chunks arrive late. A slow reader thus causes small requests, which
+/// occupy the CPU and the network only briefly, and a fast one has several large requests in
 /// flight.
 ///
 /// Not thread-safe: used under the lock of the [DownloadScheduler].

@@ -6,8 +6,9 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.weir.broker.foundation.limits.quota.core.TokenBucket;
 import dev.weir.time.Clock;
 
-/// Enforces `remote.log.manager.copy.max.bytes.per.second`. An object that has begun is completed,
-/// and later ones wait without holding a thread. Thread-safe.
+/// Limits the rate of a node's uploads to `remote.log.manager.copy.max.bytes.per.second`. The
+/// upload of an object that has begun is completed, and later ones wait without holding a thread.
+/// Thread-safe.
 final class CopyRateLimiter {
 
     private final Clock clock;

@@ -12,8 +12,13 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 
-/// Holds a partition's one job. A waiting job can join further lanes, and runs in the first that
-/// reaches it. Each lane has at most one task of the slot. Thread-safe; never blocks.
+/// Holds the job of one tiered partition while it waits for an upload thread or runs. A partition
+/// has at most one job at a time.
+///
+/// Jobs wait in queues, the [UploadLane]s. A waiting job can join further lanes, and runs in the
+/// first that reaches it. Each lane has at most one task of the slot.
+///
+/// Thread-safe; never blocks.
 final class JobSlot {
 
     private final Function<UploadLane, Executor> executors;

@@ -22,8 +22,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// On the active controller's node, starts the delay of each tombstone, deletes its objects after
-/// the delay, and then removes it. All steps can be repeated, so two nodes may overlap.
+/// Removes the objects of topics that were deleted or are no longer tiered. It runs on the active
+/// controller's node.
+///
+/// The metadata has a *tombstone* for each such topic, which permits deleting its objects after a
+/// delay. This class starts the delay, deletes the objects when it has passed, and then removes the
+/// tombstone. All steps can be repeated, so two nodes may overlap.
 ///
 /// [#check] is called by one thread, and does not block.
 final class TombstonePurger {

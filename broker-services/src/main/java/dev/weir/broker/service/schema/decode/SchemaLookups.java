@@ -30,13 +30,14 @@ import java.util.concurrent.TimeUnit;
 /// not cached is therefore only noted as *missing*. The reader stops before its record, loads the
 /// schema with [#loadMissing] or [#tryResolve], and then continues.
 ///
-/// Unknown schemas are remembered, because many records can name the same one. Such a schema can be
-/// registered at any time, so a stream must call [#clear] when it reads newer records.
+/// Many records can name the same unknown schema, so this class remembers that it is unknown. Such
+/// a schema can be registered at any time, so a stream must call [#clear] when it reads newer
+/// records.
 ///
 /// Binary data such as a timestamp can look like a different schema id in each record. In a cluster
-/// without a registry, one load therefore applies to all ids. That load needs the controller; if it
-/// fails, a group's filter treats the ids as unknown, so that the group continues and skips
-/// nothing.
+/// without a registry, the result of one load therefore applies to all ids. That load needs the
+/// controller. If it fails, a group's filter treats the ids as unknown, so that the group continues
+/// and skips nothing.
 ///
 /// Not thread-safe.
 public final class SchemaLookups {

@@ -14,11 +14,13 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 
-/// The `metadata` and `ruleSet` of a schema, as the values that Confluent's clients read from them.
+/// Compares the `metadata` and `ruleSet` of schemas by their values, so that the registry
+/// recognizes a schema that a client sends back in another form.
 ///
-/// A client does not return the text that it has fetched. It adds the defaults of rules, sorts
-/// sets, converts numbers to strings, and omits empty members and those that it does not know. An
-/// empty object still differs from an absent one, because it prevents inheritance.
+/// Confluent's clients do not return the text that they have fetched. They add the defaults of
+/// rules, sort sets, convert numbers to strings, and omit empty members and those that they do not
+/// know. This class therefore holds the values that such a client reads from the text. An empty
+/// object still differs from an absent one, because it prevents inheritance.
 ///
 /// Immutable and thread-safe.
 public final class ContractValues {

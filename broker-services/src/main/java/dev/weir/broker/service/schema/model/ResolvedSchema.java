@@ -11,7 +11,8 @@ import java.util.Set;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
-/// A reference to a parsed schema and to the subjects that it had when it was last loaded.
+/// Lets a call use a parsed schema, and the subjects that it had when it was last loaded, without
+/// keeping the schema in memory.
 ///
 /// Any number of waiting calls can refer to schemas that the cache has evicted, and each schema can
 /// have megabytes of text. Only the cache therefore keeps the content in memory. The JVM reclaims

@@ -10,11 +10,12 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.concurrent.Semaphore;
 
-/// Holds the [SchemaWorkMemory] of one operation until it is closed.
+/// Reserves the heap for one operation on a schema, such as a parse or a validation, from the
+/// node's [SchemaWorkMemory]. The memory is held until the permit is closed.
 ///
 /// An operation of up to 256 KiB is not charged, because the number of threads limits such work.
-/// Above 2 MB, it first blocks until it is one of the few large operations that may run at once.
-/// They would otherwise grow side by side until all of them are refused.
+/// Large operations could grow side by side until all of them are refused. An operation above 2 MB
+/// therefore first blocks until it is one of the few that may run at once.
 ///
 /// A lack of memory is an [ApiException] with the retriable `SCHEMA_REGISTRY_UNAVAILABLE`.
 ///

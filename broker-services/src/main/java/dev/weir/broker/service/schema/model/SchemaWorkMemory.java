@@ -20,10 +20,12 @@ import java.util.function.Consumer;
 /// Charges the heap for parsing and comparing schemas, and for validating and converting records,
 /// to the users who cause that work. Each operation has a [SchemaMemoryPermit].
 ///
-/// An operation learns its size only as it runs. It is refused when it outgrows its owner's share,
-/// because operations that wait for more memory could deadlock. A large operation may also become
-/// the one request that overdraws the parent budget. It leaves room in the share for a small one,
-/// because clients retry an operation that can never fit, and one owner can have many clients.
+/// An operation learns its size only as it runs, and operations that wait for more memory could
+/// deadlock. An operation is therefore refused when it outgrows its owner's share. A large
+/// operation may also become the one request that is allowed to exceed the parent budget.
+///
+/// Clients keep retrying an operation that can never fit, and one owner can have many clients. A
+/// large operation therefore leaves enough of the owner's share free for a small one.
 ///
 /// Thread-safe.
 public final class SchemaWorkMemory {

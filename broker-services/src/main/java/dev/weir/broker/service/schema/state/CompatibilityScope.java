@@ -9,10 +9,11 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/// The level that applies to a new schema, and the versions with which it must be compared.
+/// Describes what a new schema must be compatible with: the compatibility level that applies to it,
+/// and the versions with which it must be compared.
 ///
-/// A registration is checked against one state and written to a later one. Its verdict still holds
-/// if both states have the same scope.
+/// A registration is checked against one state of the registry and written to a later one. The
+/// result of the check still holds if both states have the same scope.
 ///
 /// @param group the metadata property that divides the versions into compatibility groups, or empty
 /// @param candidates the versions from which [#select] chooses, the newest first

@@ -12,11 +12,13 @@ import java.util.Optional;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 
-/// Finds the version of a subject that the schema of a lookup or registration means.
+/// Finds the existing version of a subject that matches the schema in a lookup or registration.
 ///
-/// A version matches with the request's own metadata and rules, or else with those that the request
-/// would get as a new version. A registration prefers the latter if the subject's defaults or
-/// overrides change them, because its serializer must run these rules.
+/// A new version can inherit metadata and rules (see [DataContracts]), so the stored ones may
+/// differ from those that its client sends. A version therefore matches if it has the request's own
+/// metadata and rules, or else those that the request would get as a new version. A registration
+/// prefers the latter if the subject's defaults or overrides change them, because its serializer
+/// must run these rules.
 ///
 /// A search parses metadata and rules, so it belongs on the registry's thread pool.
 public final class VersionSearch {

@@ -20,9 +20,10 @@ import java.util.concurrent.Executor;
 
 /// Applies a client's memory share and quotas to the responses of its [ReceiveStream].
 ///
-/// A response stays in memory until the client reads it, even after the stream has ended, and is
-/// counted with its decompressed size for that long. If it does not fit, its records go back to the
-/// group, so that no locks expire while the stream waits for a reservation of that size.
+/// A response stays in memory until the client reads it, even after the stream has ended. Its
+/// decompressed size counts against the client's share for that long. If a response does not fit,
+/// the stream waits for a reservation of that size. Its records first go back to the group, so that
+/// no locks expire during the wait.
 ///
 /// Only [#onTransportClosed] is thread-safe.
 final class ResponseAllowance implements AutoCloseable {

@@ -9,12 +9,13 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/// Narrows the assignment of a Kafka consumer that fetches from one leader at a time.
+/// Speeds up a Kafka consumer that fetches from one leader at a time, by assigning it only the
+/// partitions that have records.
 ///
 /// Such a consumer visits all of its partitions in rotation. If only a few have a backlog, most of
 /// its requests find nothing, and each acknowledgement needs a request and a commit of its own.
-/// During such a backlog, it is therefore assigned only the partitions that have records. Frequent
-/// heartbeats add any other partition that gets one.
+/// During such a backlog, its assignment is therefore narrowed to those partitions. Frequent
+/// heartbeats add any other partition that gets a record.
 ///
 /// Not thread-safe.
 record AssignmentFocus(SubscribedTopics topics, KafkaConsumers consumers) {

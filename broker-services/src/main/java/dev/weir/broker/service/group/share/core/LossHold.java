@@ -6,7 +6,8 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.RecoveryAcknowledgement;
 
-/// Decides in which partitions Kafka's share consumers wait for an operator (ADR 0069).
+/// Keeps Kafka's share consumers from acknowledging the wrong record after a partition has lost
+/// records. It decides in which partitions they must wait for an operator (ADR 0069).
 ///
 /// After a loss of records, new records can take the offsets of lost ones. Kafka's acknowledgements
 /// name only offsets, so a consumer that still holds a lost record could finish a new one. These

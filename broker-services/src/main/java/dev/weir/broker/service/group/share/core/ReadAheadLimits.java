@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.share.core;
 
-/// Decides how many more records the memory of a share group's coordinator has space for in one
-/// partition, so that no group or partition starves another.
+/// Divides the memory of a share group's coordinator so that no group or partition starves another.
+/// The coordinator reads ahead of the deliveries and tracks each record that it finds. This class
+/// decides how many more records it may track for one partition:
 ///
 /// - A group's available and acquired records may take as much memory as remains free. Busy groups
 ///   thus converge to equal shares, and one that stalls leaves half to the others.
-/// - Pending records share a part of the [RecordMemoryBudget]. When that is used up, a partition
-///   reads on only while it has few of them. A blocked key or a broken handler therefore pauses
-///   only its own partitions.
+/// - *Pending* records, which wait for a retry, their key or the dead-letter topic, share a part of
+///   the [RecordMemoryBudget]. When that is used up, a partition reads on only while it has few of
+///   them. A blocked key or a broken handler therefore pauses only its own partitions.
 ///
 /// Not thread-safe.
 final class ReadAheadLimits {

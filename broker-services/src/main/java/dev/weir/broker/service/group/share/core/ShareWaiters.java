@@ -8,11 +8,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/// The sessions of a share group that wait for records, in order of arrival.
+/// Queues the sessions of a share group that wait for records, and wakes them in order of arrival
+/// when records become available.
 ///
-/// A session that is woken has to poll for the records, so nothing is locked for a client that has
-/// died while waiting. Only as many sessions are woken as the records can occupy. If records remain
-/// a little later, the next sessions are woken.
+/// A client can die while it waits. Waking a session therefore locks nothing, and the session has
+/// to poll for the records. Only as many sessions are woken as the records can occupy. If records
+/// remain a little later, the next sessions are woken.
 ///
 /// Not thread-safe.
 final class ShareWaiters {

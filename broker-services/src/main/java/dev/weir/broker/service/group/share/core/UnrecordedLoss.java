@@ -3,11 +3,13 @@ package dev.weir.broker.service.group.share.core;
 
 import dev.weir.common.TopicIdPartition;
 
-/// Tracks a loss of records that a share group has found in a partition, until the cluster metadata
-/// has it. Meanwhile, Kafka's consumers wait as they do under [LossHold].
+/// Tracks a loss of records that only a share group has noticed, until the cluster metadata has it.
+/// This happens if a disk loses committed records and the next election still looks clean.
+/// Meanwhile, Kafka's consumers wait as they do under [LossHold].
 ///
-/// The controller records the loss as an unclean election. The group asks for that only while all
-/// replicas are in sync, because any other replica may still have the records and take over.
+/// The group asks the controller to record the loss as an unclean election. A replica that is out
+/// of sync may still have the records and take over, so the group asks only while all replicas are
+/// in sync.
 ///
 /// Not thread-safe.
 final class UnrecordedLoss {
