@@ -1,45 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.foundation.problem;
 
+import dev.weir.broker.foundation.problem.CodeCatalogue.Entry;
 import dev.weir.broker.foundation.problem.CodeCatalogue.Remedy;
 import dev.weir.broker.foundation.problem.core.HealthCode;
 import dev.weir.broker.foundation.problem.core.HealthCode.Trait;
+import dev.weir.testkit.ReferenceText;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 
-/// Generates `docs/reference/codes.md` from the [CodeCatalogue].
+/// Generates `docs/reference/codes.md` from the [CodeCatalogue]. The page links to a remedy instead
+/// of repeating it, because each finding prints its own.
 final class CodesDocGenerator {
 
     private static final String INTRODUCTION =
             """
             # Health and explain codes
 
-            <!-- Generated from HealthCode.java by HealthCodeTest. Do not edit. -->
+            <!-- Generated from HealthCode.java. Do not edit. -->
 
-            This page lists every code that `weir cluster health` and `weir explain` report, with its meaning and its remedy.
-            Scripts can rely on a code, but not on the text of a message, and later versions may add codes. The message gives the
-            remedy for the specific case, often as a command. Codes that have the same remedy are listed together.
+            `weir cluster health` and `weir explain` report these codes, and `weir explain` prints the remedy. Scripts can rely on a
+            code, but not on the text of a message. Later versions may add codes.
 
-            | Reported as | Where | Effect |
-            |---|---|---|
-            | broken | A [health finding](../guides/health.md#findings): `weir cluster health`, `weir explain cluster` and the metric `weir_cluster_findings` | The cluster is `unhealthy` and not ready. |
-            | degraded | A health finding | The cluster is `degraded`. It stays ready for a rolling restart, unless the table says "not ready". |
-            | notice | A [notice](../guides/health.md#notices) of `weir cluster health` and `weir explain cluster` | None |
-            | explain | [`weir explain`](../guides/operations.md#troubleshooting) for a partition, a record or a group | None |
-
-            `nodes`, `records`, `offset` and `duration_ms` are fields of the `Finding` message that `ExplainService` returns for a
-            partition, a record or a group. There, each code has the prefix `FINDING_CODE_`.
+            Codes that are marked "broken", "degraded" or "notice" describe the [cluster's health](../guides/monitoring.md#health).
+            Those marked "broken" or "not ready" hold up a rolling restart. A code that is unmarked, or marked "explain", describes
+            a partition, a record or a group. In the gRPC API, it has the prefix `FINDING_CODE_`, and `nodes`, `records`, `offset`
+            and `duration_ms` are fields of its `Finding` message.
             """;
 
-    private static final String SECTION =
-            """
-
-            ## %s
-
-            | Code | Reported as | Meaning | Remedy |
-            |---|---|---|---|
-            """;
+    private static final Pattern LINK_TARGET = Pattern.compile("](\\([^)]+\\))");
+    private static final Pattern FIELD = Pattern.compile("`(nodes|records|offset|duration_ms)`");
 
     private CodesDocGenerator() {}
 
@@ -49,18 +41,27 @@ final class CodesDocGenerator {
         for (var remedy : remedies) {
             if (!remedy.section().equals(section)) {
                 section = remedy.section();
-                page.append(SECTION.formatted(section));
+                page.append("\n## ").append(section).append("\n\n");
             }
-            var text = remedy.text();
             for (var entry : remedy.entries()) {
-                var code = entry.code();
-                page.append(
-                        "| `%s` | %s | %s | %s |\n"
-                                .formatted(code, reportedAs(code), entry.meaning(), text));
-                text = "As for `%s`.".formatted(remedy.entries().getFirst().code());
+                page.append(item(entry, remedy));
             }
         }
-        return page.toString().replace("](docs/reference/", "](").replace("](docs/", "](../");
+        return page.toString();
+    }
+
+    private static String item(Entry entry, Remedy remedy) {
+        var name = "`" + entry.code() + "`";
+        var target = LINK_TARGET.matcher(remedy.text());
+        var forms = reportedAs(entry.code()).replace(" (not ready)", ", not ready");
+        var text =
+                "%s%s: %s"
+                        .formatted(
+                                target.find() ? "[" + name + "]" + target.group(1) : name,
+                                forms.equals("explain") ? "" : " (" + forms + ")",
+                                ReferenceText.summary(entry.meaning(), FIELD.asPredicate()));
+        return ReferenceText.listItem(
+                text.replace("](docs/reference/", "](").replace("](docs/", "](../"));
     }
 
     /// Returns where a code appears and with which severity, as in `degraded (not ready), explain`.

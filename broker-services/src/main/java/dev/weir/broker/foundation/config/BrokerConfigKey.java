@@ -109,10 +109,10 @@ public record BrokerConfigKey<T>(
                     ConfigValueType.directories(),
                     "",
                     "",
-                    "Additional data directories for partitions, each on its own disk (JBOD)."
-                        + " Unlike Kafka's `log.dirs`, the list does not include `data.dir`. Each"
-                        + " replica is stored in one directory. If a disk fails, the node continues"
-                        + " with the other directories.");
+                    "Data directories in addition to `data.dir`, each on its own disk (JBOD)."
+                            + " Unlike Kafka's `log.dirs`, the list does not include `data.dir`."
+                            + " Each replica is stored in one directory. If a disk fails, the"
+                            + " node continues with the other directories.");
     public static final BrokerConfigKey<Path> METADATA_DIR =
             optional(
                     "metadata.dir",
@@ -127,7 +127,7 @@ public record BrokerConfigKey<T>(
                     ConfigValueType.address(),
                     "",
                     "127.0.0.1:9400",
-                    "The address on which the node listens for clients.");
+                    "The listen address for clients.");
     public static final BrokerConfigKey<HostPort> ADVERTISED_ADDRESS =
             optional(
                     "advertised.address",
@@ -143,8 +143,8 @@ public record BrokerConfigKey<T>(
                     ConfigValueType.address(),
                     "",
                     "127.0.0.1:9402",
-                    "The address on which the node listens for other nodes: replication, heartbeats"
-                            + " and forwarded requests. Clients must not use it.");
+                    "The listen address for other nodes: replication, heartbeats and forwarded"
+                            + " requests. Clients must not use it.");
     public static final BrokerConfigKey<HostPort> INTERNAL_ADVERTISED_ADDRESS =
             optional(
                     "internal.advertised.address",
@@ -159,9 +159,9 @@ public record BrokerConfigKey<T>(
                     ConfigValueType.address(),
                     "",
                     "127.0.0.1:9401",
-                    "The address on which the node listens for the other voters of the metadata"
-                            + " quorum while it is a voter. On a node with `cluster.bootstrap`, the"
-                            + " default host is that of the internal listener.");
+                    "The listen address for the other voters of the metadata quorum while it is a"
+                            + " voter. On a node with `cluster.bootstrap`, the default host is"
+                            + " that of the internal listener.");
     public static final BrokerConfigKey<HostPort> QUORUM_ADVERTISED_ADDRESS =
             optional(
                     "quorum.advertised.address",
@@ -176,12 +176,11 @@ public record BrokerConfigKey<T>(
                     ConfigValueType.initialNodes(),
                     "",
                     null,
-                    "The nodes that form a new cluster as its voters, each with the address of its"
-                            + " internal listener (port 9402 by default). Use the same value on"
-                            + " every node. A node with this key formats its"
-                            + " empty directories itself, and takes the defaults of its id and"
-                            + " addresses from its entry. See [Static"
-                            + " configuration](../guides/static-configuration.md).");
+                    "The nodes that form a new cluster as its voters, each with the address of"
+                            + " its internal listener (port 9402 by default). Use the same value"
+                            + " on every node. A node with this key formats its empty directories"
+                            + " itself, and takes the defaults of its id and addresses from its"
+                            + " entry. See [Containers](../guides/containers.md).");
     public static final BrokerConfigKey<List<VoterConfig>> QUORUM_VOTERS =
             optional(
                     "quorum.voters",
@@ -210,8 +209,8 @@ public record BrokerConfigKey<T>(
                     ConfigValueType.address(),
                     "",
                     null,
-                    "The address on which `/metrics` is served in the Prometheus text format, over"
-                        + " HTTPS if `tls.dir` is set. If not set, there is no metrics listener.");
+                    "The address of `/metrics` and the probes, which use HTTPS if `tls.dir` is"
+                            + " set. If not set, there is no metrics listener.");
     public static final BrokerConfigKey<Boolean> CONSOLE_ENABLE =
             optional(
                     "console.enable",
@@ -225,9 +224,9 @@ public record BrokerConfigKey<T>(
                     ConfigValueType.address(),
                     "",
                     null,
-                    "The address on which the web console is served, over HTTPS if `tls.dir` is"
-                            + " set. If not set: `127.0.0.1:9404`, and the node runs without the"
-                            + " console if that port is in use.");
+                    "The address of the web console, which uses HTTPS if `tls.dir` is set. If not"
+                            + " set: `127.0.0.1:9404`, and the node runs without the console if"
+                            + " that port is in use.");
     public static final BrokerConfigKey<List<String>> CONSOLE_ALLOWED_HOSTS =
             optional(
                     "console.allowed.hosts",
@@ -329,20 +328,21 @@ public record BrokerConfigKey<T>(
                     "",
                     "false",
                     "What a starting node does if its configuration asks for more retention than"
-                        + " the cluster's [topic defaults](../guides/operations.md#topic-defaults)."
-                        + " If `false`, it refuses to start. If `true`, it first raises them, as"
-                        + " `weir cluster config` would. It never changes a value that was set for"
-                        + " the cluster.");
+                            + " the cluster's [topic"
+                            + " defaults](../guides/storage.md#topic-defaults). If `false`, it"
+                            + " refuses to start. If `true`, it first raises them, as `weir"
+                            + " cluster config` would. It never changes a value that was set for"
+                            + " the cluster.");
     public static final BrokerConfigKey<Path> TLS_DIR =
             optional(
                     "tls.dir",
                     ConfigValueType.directory(),
                     "",
                     null,
-                    "The directory with the node's certificate `tls.crt`, its key `tls.key` and the"
-                        + " trusted certificate authorities `ca.crt`. Setting it enables TLS on all"
-                        + " listeners, authentication and ACLs. The files are reloaded when they"
-                        + " change.");
+                    "The directory with the node's certificate `tls.crt`, its key `tls.key` and"
+                            + " the trusted certificate authorities `ca.crt`; setting it enables"
+                            + " TLS on all listeners, authentication and ACLs. The files are"
+                            + " reloaded when they change.");
     public static final BrokerConfigKey<Path> CLIENT_TLS_DIR =
             optional(
                     "client.tls.dir",
@@ -412,9 +412,10 @@ public record BrokerConfigKey<T>(
                     ConfigValueType.keySetAddress(),
                     "",
                     null,
-                    "The address of the token issuer's public keys, as a JSON Web Key Set. Setting"
-                            + " it enables logins with JSON Web Tokens for all protocols. Requires"
-                            + " `tls.dir`, the expected issuer and the expected audience.");
+                    "The address of the token issuer's public keys, as a JSON Web Key Set;"
+                            + " setting it enables logins with JSON Web Tokens for all protocols."
+                            + " Requires `tls.dir`, the expected issuer and the expected"
+                            + " audience.");
     public static final BrokerConfigKey<Long> OAUTH_JWKS_REFRESH_MS =
             optional(
                     "sasl.oauthbearer.jwks.endpoint.refresh.ms",
@@ -620,8 +621,9 @@ public record BrokerConfigKey<T>(
                     "",
                     "",
                     "The TCP proxies whose connections to the client listener must start with a"
-                            + " [PROXY protocol](../guides/proxies.md#tcp-proxies) header. Limits,"
-                            + " ACLs and the audit log then use the address in that header.");
+                            + " [PROXY protocol](../guides/containers.md#tcp-proxies) header."
+                            + " Limits, ACLs and the audit log then use the address in that"
+                            + " header.");
     public static final BrokerConfigKey<Integer> TLS_HANDSHAKES_MAX =
             optional(
                     "tls.handshakes.max",
@@ -703,10 +705,11 @@ public record BrokerConfigKey<T>(
                     ConfigValueType.integer(1, 50),
                     "%",
                     "30",
-                    "The percentage of the heap for batches in flight: a third each for produce"
-                        + " requests from clients, produce requests that other nodes forward, and"
-                        + " batches replicated from leaders. The limits for other requests and for"
-                        + " fetch responses are derived from it; see docs/guides/memory.md.");
+                    "The percentage of the heap for batches in flight. A third each is for"
+                            + " produce requests from clients, produce requests that other nodes"
+                            + " forward, and batches replicated from leaders. The limits for"
+                            + " other requests and for fetch responses are derived from it; see"
+                            + " docs/guides/limits.md.");
     public static final BrokerConfigKey<Long> PRODUCE_CREDIT_BYTES =
             optional(
                     "produce.credit.bytes",

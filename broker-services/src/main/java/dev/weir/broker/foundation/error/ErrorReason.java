@@ -4,7 +4,7 @@ package dev.weir.broker.foundation.error;
 import dev.weir.common.StableConstants;
 
 /// The error codes that a node returns to clients (`ErrorInfo.reason` in gRPC), each with its
-/// retriability, description and remedy. `docs/reference/errors.md` is generated from this list,
+/// retriability and description. `docs/reference/errors.md` is generated from this list,
 /// and a test checks that it is current.
 ///
 /// Once released, a reason never changes its meaning or the status code that a protocol adapter
@@ -14,94 +14,71 @@ import dev.weir.common.StableConstants;
 public enum ErrorReason {
     INVALID_REQUEST(
             Retry.NO,
-            "A request field is missing, is out of range, or conflicts with another field.",
-            "Correct the fields that are listed in `BadRequest`."),
+            "A request field is missing, is out of range, or conflicts with another field."),
     INVALID_TOPIC_NAME(
             Retry.NO,
             "The topic name is empty, is `.` or `..`, is longer than 249 characters, or contains a"
-                    + " character other than `a-z A-Z 0-9 . _ -`.",
-            "Choose another name."),
+                    + " character other than `a-z A-Z 0-9 . _ -`."),
     INVALID_CONFIG(
             Retry.NO,
-            "A configuration key is unknown for this kind of resource, or its value is invalid.",
-            "See `docs/reference/configuration.md` for keys, units and ranges."),
+            "A configuration key is unknown for this kind of resource, or its value is invalid."),
     INVALID_REPLICATION_FACTOR(
             Retry.NO,
-            "The replication factor is greater than the number of live brokers.",
-            "Use a replication factor of at most the number of live brokers (see `weir cluster"
-                    + " describe`), or start more brokers."),
+            "The replication factor is greater than the number of live brokers."),
     INVALID_PARTITION_COUNT(
             Retry.NO,
-            "The partition count is not positive, or is lower than the topic's current count.",
-            "Use a positive count that is at least the current one. Partitions cannot be removed."),
+            "The partition count is not positive, or is lower than the topic's current count."),
     INVALID_TIMESTAMP(
             Retry.NO,
-            "A record's timestamp is more than `message.timestamp.after.max.ms` ahead of the node's"
-                + " clock or more than `message.timestamp.before.max.ms` behind it, or a structured"
-                + " (unbatched) record has a negative timestamp.",
-            "Correct the producer's clock, or omit the timestamp."),
+            "A record's timestamp is negative, or violates `message.timestamp.after.max.ms` or"
+                    + " `message.timestamp.before.max.ms`."),
     INVALID_RECORD(
             Retry.NO,
             "A record fails the topic's schema validation, its JSON cannot be encoded with the"
                     + " selected schema, or it has no key but the topic is compacted. No record of"
-                    + " its batch was stored.",
-            "Correct or remove the record that the message names, and send the others again."),
+                    + " its batch was stored."),
     CORRUPT_BATCH(
             Retry.NO,
-            "The record batch is malformed: it has a wrong CRC, length, record count or offsets, a"
-                + " truncated field, or records that cannot be decompressed. Transactional batches"
-                + " are also rejected with this error. No record of the batch was stored.",
-            "Encode the batch again; `docs/internals/formats.md` describes the format."),
+            "The record batch is malformed or cannot be decompressed. None of its records was"
+                    + " stored."),
     DECOMPRESSED_SIZE_EXCEEDED(
             Retry.NO,
-            "The records of a compressed batch exceed `limit` bytes when decompressed. No record of"
-                    + " the batch was stored.",
-            "Send fewer records per batch."),
+            "The records of a compressed batch exceed `limit` bytes when decompressed. None was"
+                    + " stored."),
     UNKNOWN_TOPIC_OR_PARTITION(
             Retry.NO,
             "The topic does not exist, or it has no partition with this number. The gRPC API never"
-                    + " creates topics automatically.",
-            "Check the name, or create the topic with `weir topic create NAME`."),
+                    + " creates topics automatically."),
     UNKNOWN_TOPIC_ID(
             Retry.REFRESH,
             "No topic has this ID. The topic was deleted, and may have been re-created with a new"
-                    + " ID.",
-            "Look up the topic by name."),
+                    + " ID."),
     UNKNOWN_BROKER(
             Retry.NO,
-            "No broker with this ID is registered.",
-            "List the brokers with `weir cluster describe`."),
+            "No broker with this ID is registered."),
     UNKNOWN_VOTER(
             Retry.NO,
-            "The metadata quorum has no voter with this node ID and directory ID.",
-            "List the voters with `weir cluster quorum`."),
+            "The metadata quorum has no voter with this node ID and directory ID."),
     UNKNOWN_USER(
             Retry.NO,
-            "No user with this name has a password.",
-            "List the users with `weir user list`."),
+            "No user with this name has a password."),
     USER_EXISTS(
             Retry.NO,
-            "A user with this name already has a password.",
-            "Change it with `weir user set-password`."),
+            "A user with this name already has a password."),
     VOTER_EXISTS(
             Retry.NO,
-            "The node is already a voter of the metadata quorum, with a different directory ID.",
-            "Use `weir cluster replace-voter`."),
+            "The node is already a voter of the metadata quorum, with a different directory ID."),
     QUORUM_AT_RISK(
             Retry.NO,
             "After the change, the live voters would not form a majority, and the cluster could no"
-                    + " longer commit metadata changes.",
-            "First restart the voters that are down, or add a voter. `weir cluster quorum` shows"
-                    + " their state."),
+                    + " longer commit metadata changes."),
     VOTER_NOT_READY(
             Retry.NO,
             "A node cannot serve as a voter: it is down, its quorum address cannot be used, or it"
-                    + " did not catch up with the metadata log.",
-            "Start the node or correct its address, as the message says, and repeat the request."),
+                    + " did not catch up with the metadata log."),
     VOTER_CHANGE_IN_PROGRESS(
             Retry.YES,
-            "Another voter change is in progress.",
-            "Retry after the delay in `RetryInfo`."),
+            "Another voter change is in progress."),
     SALVAGE_REQUIRED(
             Retry.NO,
             "Replicas of the partition have lost files. An unclean election would discard the"
@@ -110,45 +87,35 @@ public enum ErrorReason {
     SALVAGE_FAILED(
             Retry.NO,
             "The partition does not need to be salvaged, a replica is unavailable, or rebuilding"
-                    + " the log failed. No intact record was deleted.",
-            "Fix the cause given in the message, and run `weir topic salvage` again."),
+                    + " the log failed. No intact record was deleted."),
     BROKER_IN_USE(
             Retry.NO,
-            "The broker cannot be removed because it is live, is a voter, or still hosts replicas.",
-            "Run `weir cluster decommission ID`, which reassigns the replicas first."),
+            "The broker cannot be removed because it is live, is a voter, or hosts replicas."),
     INVALID_REPLICA_ASSIGNMENT(
             Retry.NO,
             "A list of replicas is empty, repeats a node, or contains a node that is unknown or"
                 + " cannot receive replicas. Also returned if a reassignment cannot be cancelled"
-                + " because no original replica is in sync.",
-            "Choose distinct nodes from `weir cluster describe`."),
+                + " because no original replica is in sync."),
     NO_REASSIGNMENT_IN_PROGRESS(
             Retry.NO,
-            "The partition has no reassignment to cancel. It may have completed.",
-            "List the reassignments with `weir cluster reassignments`."),
+            "The partition has no reassignment to cancel. It may have completed."),
     INSUFFICIENT_DISK_SPACE(
             Retry.NO,
             "A target node does not have enough free disk space for the replicas that it would"
-                    + " receive.",
-            "Free or add disk space, or choose other nodes."),
+                    + " receive."),
     FEATURE_LEVEL_TOO_LOW(
             Retry.NO,
-            "The request needs a higher feature level than the cluster has.",
-            "Upgrade all nodes, and then run `weir cluster upgrade --finalize`."),
+            "The request needs a higher feature level than the cluster has."),
     UPGRADE_INCOMPLETE(
             Retry.NO,
             "The feature level cannot be raised, because a registered node last ran a version that"
-                    + " does not support it.",
-            "Start that node with the new version, or remove it. `weir cluster upgrade` lists the"
-                    + " versions."),
+                    + " does not support it."),
     TOPIC_EXISTS(
             Retry.NO,
-            "A topic with this name already exists.",
-            "Use the existing topic, or choose another name."),
+            "A topic with this name already exists."),
     OFFSET_OUT_OF_RANGE(
             Retry.NO,
-            "The offset is below the log start offset or beyond the log end offset.",
-            "Use an offset between `log_start` and `high_watermark`."),
+            "The offset is below the log start offset or beyond the log end offset."),
     OFFSET_MISMATCH(
             Retry.NO,
             "The condition of a conditional append does not hold. Nothing was stored, and no"
@@ -157,112 +124,85 @@ public enum ErrorReason {
                     + " offset."),
     POLICY_VIOLATION(
             Retry.NO,
-            "Records cannot be deleted from a topic with `cleanup.policy=compact`, which retains"
-                    + " the latest record of each key regardless of its age. Or a change would add"
-                    + " partitions to a compacted topic that has records.",
-            "Send a tombstone (a record with the key and no value), or add `delete` to"
-                    + " `cleanup.policy`. To add partitions although keys then map to other ones,"
-                    + " set `allow_key_remapping` (`--allow-key-remapping`)."),
+            "The request would delete records from a topic with `cleanup.policy=compact`, or add"
+                    + " partitions to a compacted topic that has records."),
     DELETION_NOT_CONFIRMED(
             Retry.NO,
             "The configuration change would delete stored records, or a partition leader could not"
                     + " report whether it would. Nothing was changed.",
-            "Review the `deletion_plan` that `validate_only` returns, then set `allow_deletion`"
-                    + " (`--dry-run` and `--yes` on the command line)."),
+            "Review it with `validate_only`, and then set `allow_deletion`."),
     NODE_UNREACHABLE(
             Retry.NO,
             "The request operates on the files of one node, which did not respond or failed to"
-                    + " carry it out.",
-            "Check that the node is running (`weir cluster describe`) and read its log, then"
-                    + " retry."),
+                    + " carry it out."),
     METADATA_OFFSET_UNAVAILABLE(
             Retry.NO,
             "The metadata offset is older than the retained metadata history, or has not been"
-                    + " written yet.",
-            "Use an offset between `earliest` and `latest`."),
+                    + " written yet."),
     METADATA_OFFSET_NOT_REACHED(
             Retry.YES,
-            "The node's metadata did not reach `min_metadata_offset` within the call's deadline.",
-            "Retry the call on this node or another one."),
+            "The node's metadata did not reach `min_metadata_offset` within the call's deadline."),
     MESSAGE_TOO_LARGE(
             Retry.NO,
-            "A record, batch or message is larger than `limit` bytes.",
-            "Send smaller records or batches. `GetServerInfo` returns the limits."),
+            "A record, batch or message is larger than `limit` bytes."),
     CREDIT_OVERRUN(
             Retry.YES,
             "The client exceeded its flow-control credit on a produce stream. The request was not"
-                    + " processed, and the stream remains open.",
-            "Wait for credit before sending; see `docs/reference/protocol.md`."),
+                    + " processed, and the stream remains open."),
     NODE_OVERLOADED(
             Retry.YES,
             "The node's request memory or one of its queues is full. The request was not"
-                    + " processed.",
-            "Retry after the delay in `RetryInfo`."),
+                    + " processed."),
     SUBSCRIPTION_LIMIT(
             Retry.NO,
-            "The fetch stream or the node has reached its maximum number of subscriptions.",
-            "Unsubscribe from some partitions. If the stream's limit was reached, open another"
-                    + " stream."),
+            "The fetch stream or the node has reached its maximum number of subscriptions."),
     WATCH_LIMIT(
             Retry.YES,
-            "The node has reached its maximum number of metadata watches.",
-            "Use another node, retry later, or increase `metadata.watches.max`."),
+            "The node has reached its maximum number of metadata watches."),
     WATCH_TOO_SLOW(
             Retry.YES,
             "The client read a metadata watch too slowly, and the watch's queue overflowed.",
             "Start a new watch with `after_offset` set to the last offset received."),
     PARTITION_LIMIT(
             Retry.NO,
-            "The request creates or refers to more partitions than allowed.",
-            "Use fewer partitions, or raise the limit that the message names."),
+            "The request creates or refers to more partitions than allowed."),
     LOG_DIR_FULL(
             Retry.YES,
             "The disk of the partition's leader is full, or too few replicas are in sync because"
-                    + " their disks are full. Nothing was stored. Reads still work.",
-            "Free up bytes or inodes (see `df` and `df -i`) or delete topics, then retry."),
+                    + " their disks are full. Nothing was stored. Reads still work."),
     LOG_DIR_OFFLINE(
             Retry.YES,
-            "The data directory that holds the partition has failed and accepts no more records.",
-            "Repair or replace the disk. The node's log shows the first error."),
+            "The data directory that holds the partition has failed and accepts no more records."),
     REMOTE_STORAGE_UNAVAILABLE(
             Retry.YES,
             "The requested records are only in tiered storage, and the leader cannot download them"
-                    + " now.",
-            "Retry at the same offset. `weir cluster health` shows the error of the object store."),
+                    + " now."),
     STORED_BATCH_CORRUPT(
             Retry.NO,
             "A stored batch is corrupt, and no other in-sync replica has an intact copy. The batch"
                     + " is not served.",
-            "Bring another replica back online, so that the batch is repaired from it. To give up"
-                    + " the records instead, resume at `next_offset`, or skip corrupt batches"
-                    + " (`skip_corrupt`, `weir consume --skip-corrupt`)."),
+            "Start another replica, or give up the records by resuming at `next_offset`."),
     NOT_LEADER(
             Retry.REFRESH,
             "This node is not the partition's leader, or has not yet reached the leader epoch in"
-                    + " the request.",
-            "Refresh the metadata and retry on the node in `leader_hint`."),
+                    + " the request."),
     FENCED_LEADER_EPOCH(
             Retry.REFRESH,
-            "The leader epoch in the request is older than the leader's.",
-            "Refresh the metadata and retry with the leader epoch in `epoch`."),
+            "The leader epoch in the request is older than the leader's."),
     NO_LEADER(
             Retry.YES,
-            "The partition has no leader, or its leader is still opening its log.",
-            "Retry. `weir explain partition` shows which replicas are unavailable, and why."),
+            "The partition has no leader, or its leader is still opening its log."),
     NOT_ENOUGH_REPLICAS(
             Retry.YES,
-            "Fewer replicas are in sync than `min.insync.replicas` requires. Nothing was stored.",
-            "Start the brokers that are down, and retry. `weir explain partition` lists them."),
+            "Fewer replicas are in sync than `min.insync.replicas` requires. Nothing was stored."),
     HIGH_WATERMARK_NOT_READY(
             Retry.YES,
-            "A newly elected leader has not yet established its high watermark.",
-            "Retry after the delay in `RetryInfo`."),
+            "A newly elected leader has not yet established its high watermark."),
     OUTCOME_UNKNOWN(
             Retry.SEQUENCED,
             "The records were appended to the leader's log but may or may not be committed: the"
                     + " node lost leadership, its disk failed, or the request timed out.",
-            "An idempotent producer can retry the request unchanged. Without sequence numbers, a"
-                    + " retry may store the records twice."),
+            "Without a sequence number, a retry may store them twice."),
     OUT_OF_ORDER_SEQUENCE(
             Retry.NO,
             "The batch's sequence number does not follow the producer's last one in this"
@@ -277,8 +217,7 @@ public enum ErrorReason {
     PRODUCER_FENCED(
             Retry.NO,
             "A newer epoch of this producer ID has been assigned or has written records.",
-            "Stop producing. Another instance has taken over this producer ID or transactional"
-                    + " ID."),
+            "Stop producing, because another instance has taken over."),
     TRANSACTION_ABORTED(
             Retry.NO,
             "The transaction was aborted because it timed out, its stream broke, or an operator"
@@ -287,40 +226,31 @@ public enum ErrorReason {
     UNKNOWN_TRANSACTIONAL_ID(
             Retry.NO,
             "The transactional ID was never initialized, has expired, or does not own the producer"
-                    + " ID in the request.",
-            "Initialize the transactional ID again. `weir transaction list` shows the known IDs."),
+                    + " ID in the request."),
     CONCURRENT_TRANSACTIONS(
             Retry.YES,
             "The producer's previous transaction has not ended yet, or the transaction coordinator"
-                    + " has not confirmed the current one in time. The request had no effect.",
-            "Retry after the delay in `RetryInfo`."),
+                    + " has not confirmed the current one in time. The request had no effect."),
     UNSTABLE_OFFSET_COMMIT(
             Retry.YES,
             "An open transaction has a pending offset for one of the group's partitions, so the"
-                    + " committed offset may still change. The request had no effect.",
-            "Retry after the delay in `RetryInfo`. `weir explain group` shows the transaction's"
-                    + " producer."),
+                    + " committed offset may still change. The request had no effect."),
     INVALID_TRANSACTION_STATE(
             Retry.NO,
             "The request contradicts the state of the transaction. For example, it aborts a"
-                    + " transaction that has been committed.",
-            "Correct the order of the application's calls."),
+                    + " transaction that has been committed."),
     INVALID_TRANSACTION_TIMEOUT(
             Retry.NO,
             "The transaction timeout is not positive, or is greater than the node's"
-                    + " `transaction.max.timeout.ms`.",
-            "Use a timeout of at most `limit` milliseconds."),
+                    + " `transaction.max.timeout.ms`."),
     NOT_COORDINATOR(
             Retry.YES,
-            "The coordinator of the group or transactional ID is unavailable: a new coordinator is"
-                    + " loading its state, or its partition of `__consumer_offsets` or"
-                    + " `__transaction_state` has no leader.",
-            "Retry the call, or reopen the stream. A group member keeps its member ID, and can keep"
-                    + " consuming in the meantime."),
+            "The coordinator of the group or transactional ID is loading its state, or its"
+                    + " partition has no leader.",
+            "A group member keeps its ID, and can keep consuming."),
     UNKNOWN_GROUP(
             Retry.NO,
-            "The group does not exist: it has no members and no committed offsets.",
-            "List the groups with `weir group list`."),
+            "The group does not exist: it has no members and no committed offsets."),
     UNKNOWN_MEMBER(
             Retry.NO,
             "The member is not in the group: it left, or was disconnected for too long. Its"
@@ -328,56 +258,46 @@ public enum ErrorReason {
             "Stop consuming, and rejoin without a member ID."),
     MEMBER_MOVED(
             Retry.NO,
-            "The same member ID joined the group on another stream.",
-            "Use the newer stream. Two processes must not share a member ID."),
+            "The same member ID joined the group on another stream."),
     REBALANCE_TIMED_OUT(
             Retry.NO,
             "The member did not acknowledge the revocation of partitions within its rebalance"
                     + " timeout. Its partitions have been reassigned.",
-            "Rejoin without a member ID. Process fewer records at a time, or increase the rebalance"
-                    + " timeout."),
+            "Rejoin without a member ID."),
     SESSION_TIMED_OUT(
             Retry.YES,
             "The member used heartbeats, and then sent nothing within the session timeout. It was"
                     + " removed from the group.",
-            "Open a new stream, without a member ID. Send heartbeats from a thread that processing"
-                    + " does not block."),
+            "Rejoin without a member ID."),
     PROCESSING_TIMED_OUT(
             Retry.YES,
             "A `Consume` client without heartbeats sent nothing for its processing timeout while a"
-                    + " delivery was unprocessed. It was removed from the group.",
-            "Open a new stream. If processing takes this long, send heartbeats or raise"
-                    + " `processing_timeout_ms`."),
+                    + " delivery was unprocessed. It was removed from the group."),
     FENCED_MEMBER_EPOCH(
             Retry.NO,
             "The member no longer owns the partitions in `rejected_partitions`, so their offsets"
                     + " were not committed. The offsets of the other partitions were committed.",
-            "No action is needed. The new owner resumes at the last committed offset."),
+            "No action is needed."),
     INSTANCE_ID_IN_USE(
             Retry.NO,
-            "A live member of the group already has this group instance ID.",
-            "Give each member a unique instance ID, or do not set one."),
+            "A live member of the group already has this group instance ID."),
     GROUP_FILTER_MISMATCH(
             Retry.NO,
             "The member does not apply the `filter` in the group's configuration, so"
-                    + " it was refused or removed.",
-            "Read with `Consume` or `weir consume`, which apply the filter, or use"
-                    + " another group."),
+                    + " it was refused or removed."),
     GROUP_FILTER_CHANGED(
             Retry.YES,
             "The group's `filter` was set, changed or removed while the `Consume`"
                     + " stream was open.",
-            "Open a new stream. It resumes at the committed offsets, with the new" + " filter."),
+            "A new stream resumes at the committed offsets."),
     GROUP_FULL(
             Retry.NO,
             "The group has reached its maximum number of members, or its coordinator has no memory"
-                    + " for more groups, members or offsets.",
-            "Use fewer members, delete unused groups, or increase `WEIR_HEAP`."),
+                    + " for more groups, members or offsets."),
     GROUP_TYPE_MISMATCH(
             Retry.NO,
             "The request is for a share group but the ID belongs to a "
-                    + "consumer group, or the reverse.",
-            "Use another group ID, or delete the existing group."),
+                    + "consumer group, or the reverse."),
     INVALID_RECORD_STATE(
             Retry.NO,
             "The sender of an acknowledgement does not hold the lock of the "
@@ -387,53 +307,42 @@ public enum ErrorReason {
     GROUP_NOT_EMPTY(
             Retry.NO,
             "The group has members, so the group or its offsets cannot be changed or deleted; or"
-                    + " its members use a different group protocol.",
-            "Stop the group's members first. `weir group describe` lists them."),
+                    + " its members use a different group protocol."),
     SCHEMA_NOT_FOUND(
             Retry.NO,
             "The subject, version or schema does not exist, or the caller may not"
-                    + " describe any subject that uses the schema.",
-            "List the subjects with `weir schema list`."),
+                    + " describe any subject that uses the schema."),
     INVALID_SCHEMA(
             Retry.NO,
             "The schema is malformed, has an unknown reference, or exceeds a limit on"
-                    + " size or complexity.",
-            "Correct the schema as the message describes."),
+                    + " size or complexity."),
     INCOMPATIBLE_SCHEMA(
             Retry.NO,
-            "The schema violates the subject's compatibility level.",
-            "Change the schema as the message suggests, or change the subject's" + " level."),
+            "The schema violates the subject's compatibility level."),
     SCHEMA_CONFLICT(
             Retry.NO,
             "The registry's state forbids the change. For example, the subject is"
                     + " read-only, another schema refers to the version, or an imported ID"
-                    + " belongs to another schema.",
-            "Resolve the conflict that the message names."),
+                    + " belongs to another schema."),
     SCHEMA_REGISTRY_FULL(
             Retry.NO,
-            "The schema registry, or the caller's share of it, has reached a limit.",
-            "Delete unused versions permanently, or raise" + " `schema.registry.max.bytes`."),
+            "The schema registry, or the caller's share of it, has reached a limit."),
     SCHEMA_REGISTRY_UNAVAILABLE(
             Retry.YES,
             "The schema registry cannot be reached or is loading its state. A batch"
-                    + " that needed a schema was not stored.",
-            "Retry. `weir explain partition __weir_schemas 0` shows the state of the"
-                    + " built-in registry."),
+                    + " that needed a schema was not stored."),
     NO_CONTROLLER(
             Retry.YES,
             "There is no active controller, or it did not respond to a request that is safe to"
-                    + " retry.",
-            "Retry after the delay in `RetryInfo`."),
+                    + " retry."),
     CHANGE_OUTCOME_UNKNOWN(
             Retry.NO,
             "The controller or a group coordinator failed or stopped responding while it processed"
                     + " a change. The change may or may not have been applied.",
-            "Check the current state of the topic, configuration or group before retrying."),
+            "Check the current state before retrying."),
     UNAUTHENTICATED(
             Retry.NO,
-            "The call has no credentials, or its certificate, password or token was refused. The"
-                    + " message gives the cause.",
-            "Set `WEIR_PROFILE`, or send valid credentials. See `docs/guides/authentication.md`."),
+            "The call has no credentials, or its certificate, password or token was refused."),
     CREDENTIALS_EXPIRED(
             Retry.YES,
             "The certificate or token with which the stream was opened has expired, or the user's"
@@ -441,22 +350,17 @@ public enum ErrorReason {
             "Open the stream again with current credentials."),
     QUOTA_EXCEEDED(
             Retry.YES,
-            "The client has exceeded its quota by more than the node can delay the request.",
-            "Retry after the delay in `RetryInfo`."),
+            "The client has exceeded its quota by more than the node can delay the request."),
     ACL_DENIED(
             Retry.NO,
             "The principal is not authorized for this operation. The error is the same whether or"
-                    + " not the resource exists. The metadata key `denied_resource` has the"
-                    + " resource's type, such as `topic`, `group` or `cluster`.",
-            "Ask an administrator for permission."),
+                    + " not the resource exists."),
     IDLE_STREAM(
             Retry.YES,
-            "The node closed a stream that was idle for longer than `stream_idle_ms`.",
-            "Open a new stream when it is needed."),
+            "The node closed a stream that was idle for longer than `stream_idle_ms`."),
     NODE_NOT_READY(
             Retry.YES,
-            "The node is starting.",
-            "Retry after the delay in `RetryInfo`, or use another node."),
+            "The node is starting."),
     NODE_STOPPING(
             Retry.YES,
             "The node is shutting down and accepts no new requests.",
@@ -464,9 +368,7 @@ public enum ErrorReason {
     WRONG_CLUSTER(
             Retry.NO,
             "The call's `weir-cluster-id` header identifies a different cluster than the one that"
-                    + " the node belongs to. The request was not processed.",
-            "Connect through a node of the intended cluster, and set `advertised.address` on its"
-                    + " nodes to addresses that their clients can reach."),
+                    + " the node belongs to. The request was not processed."),
     HTTP2_REQUIRED(
             Retry.NO,
             "The gRPC call reached the node over HTTP/1, usually through a proxy. The request was"
@@ -475,8 +377,7 @@ public enum ErrorReason {
                     + " `client.tls.prefer.http2=true` on the nodes."),
     UNSUPPORTED(
             Retry.NO,
-            "This version of Weir does not support the operation.",
-            "Check `features` in `GetServerInfo`."),
+            "This version of Weir does not support the operation."),
     INTERNAL_ERROR(
             Retry.NO,
             "An unexpected error occurred on the node. Its log has the details.",
@@ -509,6 +410,10 @@ public enum ErrorReason {
     private final String description;
     private final String remedy;
 
+    ErrorReason(Retry retry, String description) {
+        this(retry, description, "");
+    }
+
     ErrorReason(Retry retry, String description, String remedy) {
         this.retry = retry;
         this.description = description;
@@ -525,7 +430,8 @@ public enum ErrorReason {
         return description;
     }
 
-    /// Returns what the client or operator can do, in Markdown.
+    /// Returns how a client continues, in Markdown. Empty if that follows from the description or
+    /// from the message of each error.
     public String remedy() {
         return remedy;
     }

@@ -10,12 +10,11 @@ public enum NodeMetric {
     PRODUCE_REQUESTS(
             "weir_produce_requests_total",
             "counter",
-            "Produce requests that this node received from clients, on streams or as single"
-                    + " calls."),
+            "Produce requests that this node received from clients."),
     PRODUCE_BYTES(
             "weir_produce_received_bytes_total",
             "counter",
-            "Total size of the produce requests that this node received from clients."),
+            "Size of the produce requests that this node received from clients."),
     PRODUCE_RECORDS(
             "weir_produce_records_total",
             "counter",
@@ -34,21 +33,20 @@ public enum NodeMetric {
     PRODUCE_BUDGET_USED(
             "weir_produce_budget_used_bytes",
             "gauge",
-            "Memory currently held by produce requests from clients, excluding requests that are"
-                    + " waiting for memory."),
+            "Memory held by produce requests from clients. Requests that wait for memory are"
+                    + " excluded."),
     FORWARDED_BUDGET_USED(
             "weir_produce_forwarded_budget_used_bytes",
             "gauge",
-            "Memory currently held by produce requests that other nodes forwarded to this node."),
+            "Memory held by produce requests that other nodes forwarded to this node."),
     REQUEST_BUDGET_USED(
             "weir_request_budget_used_bytes",
             "gauge",
-            "Memory currently held by requests other than produce requests, from clients and other"
-                    + " nodes."),
+            "Memory held by requests other than produce requests, from clients and other nodes."),
     FETCH_MEMORY_USED(
             "weir_fetch_memory_used_bytes",
             "gauge",
-            "Memory currently held by records that have been read for consumers but not yet sent."),
+            "Memory held by records that have been read for consumers but not yet sent."),
     FETCH_MEMORY_WAITS(
             "weir_fetch_memory_waits_total",
             "counter",
@@ -56,12 +54,12 @@ public enum NodeMetric {
     FETCH_MEMORY_REVOCATIONS(
             "weir_fetch_memory_revocations_total",
             "counter",
-            "Times that fetch memory was reclaimed from a consumer that had stopped reading,"
-                    + " because other consumers were waiting for it."),
+            "Times that fetch memory was reclaimed from a consumer that had stopped reading."
+                    + " Other consumers were waiting for it."),
     RESPONSE_MEMORY_USED(
             "weir_response_memory_used_bytes",
             "gauge",
-            "Memory currently held by large responses that carry no records, such as metadata,"
+            "Memory held by large responses that carry no records, such as metadata. They hold it"
                     + " while they are built or wait to be sent."),
     RESPONSE_MEMORY_REJECTIONS(
             "weir_response_memory_rejections_total",
@@ -174,23 +172,22 @@ public enum NodeMetric {
     FETCH_RESPONSES(
             "weir_fetch_responses_total",
             "counter",
-            "Fetch responses with record batches that this node read from its own replicas, on"
-                    + " streams or as single calls."),
+            "Fetch responses with record batches that this node read from its own replicas."),
     FETCH_BYTES(
             "weir_fetch_sent_bytes_total",
             "counter",
-            "Total size of the record batches that this node read from its own replicas and sent in"
+            "Size of the record batches that this node read from its own replicas and sent in"
                     + " fetch responses."),
     QUOTA_THROTTLED_REQUESTS(
             "weir_quota_throttled_requests_total",
             "counter",
-            "Requests and fetch responses that exceeded a client quota. Label `quota`:"
+            "Requests and fetch responses that exceeded a client quota, by `quota`. The label is"
                     + " the quota's key, such as `producer_byte_rate`."),
     QUOTA_THROTTLE_TIME(
             "weir_quota_throttle_time_seconds_total",
             "counter",
-            "Time for which clients were throttled by a quota. Clients that share a quota count"
-                    + " once. Label `quota`: the quota's key, such as `producer_byte_rate`."),
+            "Time for which clients were throttled, by `quota`. Clients that share a quota count"
+                    + " once. The label is the quota's key, such as `producer_byte_rate`."),
     CONSUME_SKIPPED(
             "weir_consume_skipped_batches_total",
             "counter",
@@ -199,7 +196,7 @@ public enum NodeMetric {
     FETCH_FORWARDED(
             "weir_fetch_forwarded_bytes_total",
             "counter",
-            "Total size of the record batches that this node relayed to consumers from other nodes."
+            "Size of the record batches that this node relayed to consumers from other nodes."
                     + " Those nodes also count them as sent bytes."),
     REQUEST_ERRORS(
             "weir_request_errors_total",
@@ -220,7 +217,7 @@ public enum NodeMetric {
     NODE_CONNECTIONS(
             "weir_internal_connections_open",
             "gauge",
-            "Open connections on the internal listener, including this node's connections to"
+            "Open connections on the internal listener. They include this node's connections to"
                     + " itself."),
     CONNECTION_REJECTIONS(
             "weir_connection_rejections_total",
@@ -242,7 +239,7 @@ public enum NodeMetric {
             "weir_connections_refused_total",
             "counter",
             "Connections that were refused or closed because of TLS, a limit or abuse, by"
-                    + " `listener` and `cause`. The causes are listed in `docs/reference/tls.md`."),
+                    + " `listener` and `cause`. The node's log describes the cause."),
     KAFKA_CONNECTIONS(
             "weir_kafka_open_connections",
             "gauge",
@@ -251,8 +248,8 @@ public enum NodeMetric {
     KAFKA_REQUESTS(
             "weir_kafka_requests_total",
             "counter",
-            "Kafka protocol requests, by `request`: the Kafka API name in lower case, such as"
-                    + " `produce` or `fetch`."),
+            "Kafka protocol requests, by `request`. The label is the Kafka API name in lower"
+                    + " case, such as `produce` or `fetch`."),
     AUDIT_DROPPED(
             "weir_audit_dropped_events_total",
             "counter",
@@ -261,12 +258,12 @@ public enum NodeMetric {
     KAFKA_CLOSED(
             "weir_kafka_closed_connections_total",
             "counter",
-            "Kafka protocol connections that this node closed, by `cause`: `request` (a request"
-                + " could not be parsed or responded to), `idle` (the client neither sent requests"
-                + " nor read responses), `slow_request` (a request arrived too slowly), "
-                + " `authentication` (the client did not log in), `credentials_expired` (its"
-                + " session, certificate, token or password has ended), or `internal_error` (see"
-                + " the node's log)."),
+            "Kafka protocol connections that this node closed, by `cause`. The causes are"
+                    + " `request` (a request could not be parsed or responded to), `idle` (the"
+                    + " client neither sent requests nor read responses), `slow_request` (a"
+                    + " request arrived too slowly), `authentication` (the client did not log"
+                    + " in), `credentials_expired` (its session, certificate, token or password"
+                    + " has ended), or `internal_error` (see the node's log)."),
     LOGINS(
             "weir_authentication_logins_total",
             "counter",
@@ -275,8 +272,8 @@ public enum NodeMetric {
     LOGIN_FAILURES(
             "weir_authentication_failures_total",
             "counter",
-            "Refused logins, by `mechanism` and `cause`. See Troubleshooting in"
-                    + " `docs/guides/authentication.md`."),
+            "Refused logins, by `mechanism` and `cause`. See Authentication in"
+                    + " `docs/guides/security.md`."),
     REMOTE_LOG_SIZE(
             "weir_remote_log_bytes",
             "gauge",
@@ -293,7 +290,7 @@ public enum NodeMetric {
     REMOTE_UPLOADED(
             "weir_remote_uploaded_bytes_total",
             "counter",
-            "Total size of the objects that this node has written to the object store."),
+            "Size of the objects that this node has written to the object store."),
     REMOTE_REQUESTS(
             "weir_remote_requests_total",
             "counter",
@@ -306,11 +303,11 @@ public enum NodeMetric {
     REPLICATION_SENT(
             "weir_replication_sent_bytes_total",
             "counter",
-            "Total size of the record batches that this node sent to followers."),
+            "Size of the record batches that this node sent to followers."),
     REPLICATION_RECEIVED(
             "weir_replication_received_bytes_total",
             "counter",
-            "Total size of the record batches that this node received from leaders."),
+            "Size of the record batches that this node received from leaders."),
     CATCHUP_SENT(
             "weir_replication_catchup_sent_bytes_total",
             "counter",
@@ -343,8 +340,7 @@ public enum NodeMetric {
     REPLICATION_BUDGET_USED(
             "weir_replication_budget_used_bytes",
             "gauge",
-            "Memory currently held by record batches that were received from leaders and not yet"
-                    + " written."),
+            "Memory held by record batches that were received from leaders and not yet written."),
     FLUSHES(
             "weir_flush_duration_seconds",
             "histogram",
@@ -462,9 +458,9 @@ public enum NodeMetric {
     CLUSTER_FINDINGS(
             "weir_cluster_findings",
             "gauge",
-            "Current health findings (problems), by `code` (see `docs/guides/health.md`),"
-                    + " `severity` (`broken` or `degraded`) and `node` (empty unless the finding is"
-                    + " about one node). A series exists only while it has findings."),
+            "Current health findings (problems), by `code` (see `docs/reference/codes.md`),"
+                    + " `severity` (`broken` or `degraded`) and `node` (empty unless the finding"
+                    + " is about one node). A series exists only while it has findings."),
     CLUSTER_UNAVAILABLE_VOTERS(
             "weir_cluster_unavailable_voters",
             "gauge",
@@ -522,7 +518,7 @@ public enum NodeMetric {
     STORAGE_FREE(
             "weir_storage_free_bytes",
             "gauge",
-            "Free space in this node's fullest data directory, that is, the one with the lowest"
+            "Free space in this node's fullest data directory. That is the one with the lowest"
                     + " percentage free. NaN if no file system responds."),
     STORAGE_SIZE(
             "weir_storage_size_bytes",

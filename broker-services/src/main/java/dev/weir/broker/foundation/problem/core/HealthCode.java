@@ -34,46 +34,44 @@ public enum HealthCode {
     /// A voter has not responded to the controller for 4 seconds.
     VOTER_UNREACHABLE(DEGRADED, BLOCKS_RESTART),
 
-    // Remedy: [Correct the recorded
-    // address](docs/guides/runbook.md#a-voter-is-recorded-with-a-loopback-address).
+    // Remedy: [Correct the recorded address](docs/guides/recovery.md#a-voter-has-a-wrong-address).
     /// A voter on another host is recorded with a loopback address.
     VOTER_ADDRESS_LOOPBACK(DEGRADED, BLOCKS_RESTART),
 
-    // Remedy: Run the [`weir cluster voters`](docs/guides/quorum.md#choose-the-voters) command that
-    // the message names.
+    // Remedy: Run the [`weir cluster voters`](docs/guides/operations.md#change-the-voters) command
+    // that the message names.
     /// At least three nodes are running, but fewer than three are voters.
     TOO_FEW_VOTERS(DEGRADED, BLOCKS_RESTART),
     /// The loss of one rack would stop the metadata quorum, and other voters would avoid that.
     QUORUM_NOT_FAULT_TOLERANT(NOTICE),
 
-    // Remedy: [Choose which history to keep](docs/guides/runbook.md#metadata-logs-have-diverged).
+    // Remedy: [Choose which history to keep](docs/guides/recovery.md#metadata-has-diverged).
     /// Two voters have committed different metadata.
     METADATA_DIVERGED(BROKEN, MAY_NAME_TOPICS),
 
     // Remedy: [Decide how the node
-    // continues](docs/guides/runbook.md#the-metadata-does-not-continue-a-nodes-timeline).
-    /// The metadata was rolled back or the cluster was formed again, and a node holds records of
-    /// the earlier state.
+    // continues](docs/guides/recovery.md#the-metadata-does-not-continue-a-nodes-timeline).
+    /// The metadata was rolled back, or the cluster was formed again. A node holds records of the
+    /// earlier state.
     TIMELINE_MISMATCH(BROKEN),
 
     // Section: Nodes
 
     // Remedy: Start the node. If it is running, check its log and its network.
-    /// A node is fenced, has not registered since it restarted, or is a voter that has never
-    /// registered as a broker. The node is down, starting or disconnected.
+    /// A node is down, starting or disconnected. It is fenced, has not registered since it
+    /// restarted, or is a voter that has never registered as a broker.
     NODE_DOWN(DEGRADED, BLOCKS_RESTART),
-    /// A node does not respond to another node at its internal address, or cannot reach any other
-    /// node.
+    /// One node cannot reach another at its internal address.
     NODE_UNREACHABLE(DEGRADED, BLOCKS_RESTART, MAY_FAIL_REQUESTS),
     /// A node has not received or applied a metadata change.
     METADATA_STALE(DEGRADED, BLOCKS_RESTART, MAY_FAIL_REQUESTS),
-    /// The leader did not respond, so the response lacks the information that only the leader has.
+    /// The leader did not respond. The response lacks the information that only the leader has.
     LEADER_UNRESPONSIVE(EXPLAIN),
     /// The replica's node is not registered.
     REPLICA_UNREGISTERED(EXPLAIN),
     /// The replica's node has completed or started a controlled shutdown.
     REPLICA_STOPPED(EXPLAIN),
-    /// The replica's node is fenced because the controller receives no heartbeats from it.
+    /// The replica's node is fenced. The controller receives no heartbeats from it.
     REPLICA_FENCED(EXPLAIN),
     /// The replica's node is running but has no replication session with the leader.
     REPLICA_WITHOUT_SESSION(EXPLAIN),
@@ -82,17 +80,17 @@ public enum HealthCode {
     // [drain the node](docs/guides/runbook.md#weirnodestalled) or give it faster hardware.
     /// A flush, a queued task or a file system query on a node is blocked.
     NODE_STALLED(DEGRADED, BLOCKS_RESTART, MAY_FAIL_REQUESTS),
-    /// A leader has uncommitted records, and its high watermark is not advancing.
+    /// A leader's high watermark is not advancing. The leader has uncommitted records.
     HIGH_WATERMARK_STALLED(BROKEN),
     /// `records` appended records have been waiting for more than 500 ms to be replicated to
     /// `nodes`, which have all records below `offset`.
     HIGH_WATERMARK_HELD_BACK(EXPLAIN),
-    /// A disk of the leader has been flushing for most of the last 10 seconds, and a flush took
-    /// `duration_ms` on average.
+    /// The leader's disk is saturated, and a flush takes `duration_ms` on average. It has been
+    /// flushing for most of the last 10 seconds.
     DISK_SATURATED(EXPLAIN),
 
     // Remedy: [Correct the TLS settings of both
-    // nodes](docs/guides/securing-a-running-cluster.md#nodes-cannot-connect-over-tls).
+    // nodes](docs/guides/security.md#nodes-cannot-connect-over-tls).
     /// A node cannot connect to another because of TLS.
     PEER_TLS_FAILED(DEGRADED, BLOCKS_RESTART),
 
@@ -103,26 +101,27 @@ public enum HealthCode {
     CLIENT_ADDRESS_UNREACHABLE(DEGRADED, MAY_FAIL_REQUESTS),
 
     // Remedy: [Stop the duplicate, or give it another
-    // id](docs/guides/runbook.md#a-node-is-refused-as-a-duplicate).
+    // id](docs/guides/recovery.md#a-node-is-refused-as-a-duplicate).
     /// A newly formatted process has the `node.id` of a running voter.
     DUPLICATE_NODE_ID(DEGRADED),
     /// In the last 10 minutes, the controller rejected a duplicate node.
     REGISTRATION_REJECTED(DEGRADED),
 
     // Remedy: Look up the reason in the [list of errors](docs/reference/errors.md).
-    /// A node keeps rejecting connections, or produce, fetch or group requests, for reasons that
-    /// are not the client's fault.
+    /// A node keeps rejecting connections or requests through no fault of the client. This covers
+    /// produce, fetch and group requests.
     REQUESTS_FAILING(DEGRADED, MAY_FAIL_REQUESTS),
 
-    // Remedy: Increase [`WEIR_HEAP`](docs/guides/memory.md), or delete unused state.
-    /// A node is still loading consumer groups, or is too busy to report all of its partitions;
-    /// both end by themselves. Or the reports of the largest groups do not fit the heap.
+    // Remedy: Increase [`WEIR_HEAP`](docs/guides/deploy.md#heap-size), or delete unused state.
+    /// A node cannot report all of its groups or partitions. It is still loading groups or is too
+    /// busy, which both end by themselves, or the reports of the largest groups do not fit the
+    /// heap.
     REPORT_INCOMPLETE(DEGRADED),
     /// A node spends too much time in [garbage collection
     /// pauses](docs/guides/runbook.md#weirgcoverloaded).
     GC_OVERLOADED(DEGRADED),
     /// Some groups, transactional ids or schemas are unavailable, because their coordinator [has no
-    /// memory to load them](docs/guides/memory.md#coordinators-in-larger-clusters).
+    /// memory to load them](docs/guides/limits.md#memory).
     COORDINATOR_STATE_TOO_LARGE(BROKEN),
 
     // Remedy: [Raise the limit](docs/guides/limits.md) that the message names, or use less of it.
@@ -136,15 +135,15 @@ public enum HealthCode {
     /// suspended.
     CLOCK_UNRELIABLE(DEGRADED, EXPLAIN),
 
-    // Remedy: [Repair the destination of the output](docs/guides/runbook.md#log-output-is-failing).
-    /// A node's standard error is blocked or cannot be written, so the node drops log lines.
+    // Remedy: [Repair the destination of the output](docs/guides/monitoring.md#logs).
+    /// A node drops log lines. Its standard error is blocked or cannot be written.
     LOG_OUTPUT_FAILING(DEGRADED),
 
     // Remedy: [Install valid certificate files](docs/guides/runbook.md#weircertificateexpiring).
     /// A node's certificate or its issuer expires within 60 days, or has expired (broken).
     CERTIFICATE_EXPIRING(DEGRADED, BROKEN),
-    /// A node's TLS files have been [invalid](docs/reference/tls.md#reloading) for 30 seconds. It
-    /// uses the previous ones, but could not restart.
+    /// A node's TLS files have been [invalid](docs/guides/security.md#renew-certificates) for 30
+    /// seconds. It uses the previous ones, but could not restart.
     TLS_RELOAD_FAILING(DEGRADED),
 
     // Section: Disks
@@ -159,11 +158,11 @@ public enum HealthCode {
     /// The replica's log directory had an I/O error.
     REPLICA_DIRECTORY_FAILED(EXPLAIN),
 
-    // Remedy: [Free up bytes or inodes](docs/guides/operations.md#full-disks), or lower
+    // Remedy: [Free up bytes or inodes](docs/guides/storage.md#full-disks), or lower
     // `retention.bytes` of a large topic.
-    /// A data disk has less than 72 MiB free, a separate metadata disk less than 16 MiB, or either
-    /// has fewer than 64 free inodes. Also reported if writes fail, a data directory is offline, or
-    /// a voter has stopped voting, for lack of space.
+    /// A disk is out of space or inodes. A data disk has less than 72 MiB free, a separate metadata
+    /// disk less than 16 MiB, or either has fewer than 64 free inodes. Also reported if writes
+    /// fail, a data directory is offline, or a voter has stopped voting, for lack of space.
     DISK_FULL(BROKEN),
     /// Less than 10% of a data disk's bytes, or of any disk's inodes, is free. Inodes are measured
     /// only on Linux.
@@ -178,11 +177,11 @@ public enum HealthCode {
     // Remedy: Bring back the missing replicas. `weir explain partition` gives the cause for each.
     /// Some partitions have no leader.
     PARTITIONS_OFFLINE(BROKEN),
-    /// Some partitions have fewer in-sync replicas than `min.insync.replicas`, and reject writes
+    /// Some partitions have fewer in-sync replicas than `min.insync.replicas`. They reject writes
     /// with `acks=all`.
     PARTITIONS_UNDER_MIN_ISR(BROKEN),
-    /// A partition has fewer in-sync replicas than its replication factor, and a replica on a
-    /// running node is out of sync.
+    /// A replica on a running node is out of sync. Its partition has fewer in-sync replicas than
+    /// its replication factor.
     PARTITIONS_UNDER_REPLICATED(DEGRADED, BLOCKS_RESTART),
     /// The partition is offline until any one of `nodes` returns. Each of them has all acknowledged
     /// records.
@@ -190,15 +189,14 @@ public enum HealthCode {
     /// The partition is offline until all of `nodes` return. The one with the longest log is then
     /// elected.
     NO_LEADER_ALL_NEEDED(EXPLAIN),
-    /// The partition is offline, and this replica is not eligible because it may lack acknowledged
-    /// records.
+    /// The replica cannot lead, because it may lack acknowledged records. The partition is offline.
     REPLICA_INCOMPLETE(EXPLAIN),
-    /// The ISR is smaller than `min.insync.replicas`, so writes with `acks=all` are rejected and
+    /// The ISR is smaller than `min.insync.replicas`. Writes with `acks=all` are rejected and
     /// nothing is committed. `nodes` are the replicas outside the ISR.
     NOT_ENOUGH_REPLICAS(EXPLAIN),
 
     // Remedy: Decide whose records to keep, and follow the steps of `weir explain partition`. They
-    // may include an [unclean election](docs/guides/operations.md#offline-partitions).
+    // may include an [unclean election](docs/guides/recovery.md#offline-partitions).
     /// The partition is offline, and no replica is known to have all acknowledged records.
     NO_LEADER_NONE_COMPLETE(EXPLAIN),
     /// A replica has [committed records that its leader
@@ -209,7 +207,7 @@ public enum HealthCode {
     REPLICA_AHEAD(EXPLAIN),
 
     // Remedy: Read the node's log, and start a replica with an intact copy. If there is none,
-    // [salvage the partition](docs/guides/runbook.md#all-replicas-have-lost-files).
+    // [salvage the partition](docs/guides/recovery.md#all-replicas-have-lost-files).
     /// A node cannot open or use a replica.
     REPLICAS_OFFLINE(BROKEN),
     /// A replica has [corrupt records](docs/guides/runbook.md#weirrecordscorrupt) that have not
@@ -222,39 +220,38 @@ public enum HealthCode {
     RECORD_CORRUPT(EXPLAIN),
 
     // Remedy: Find the partition that is unavailable, and run `weir explain partition` for it.
-    /// A node has been unable to store its events in the [audit
-    /// log](docs/guides/security.md#audit-log) for about 10 seconds.
+    /// A node cannot write the [audit log](docs/guides/security.md#audit-log). It has been unable
+    /// to for about 10 seconds.
     AUDIT_LOG_FAILING(DEGRADED),
     /// The group coordinator did not respond. Members receive no new assignments, and commits are
     /// delayed.
     GROUP_COORDINATOR_UNRESPONSIVE(EXPLAIN),
-    /// The high watermark of some of a group's partitions is unknown, because they are offline or
-    /// their leader does not report it yet. Or a share group cannot read them.
+    /// Some of a group's partitions are unavailable. Their high watermark is unknown, because they
+    /// are offline or their leader does not report it yet. Or a share group cannot read them.
     GROUP_PARTITIONS_UNAVAILABLE(EXPLAIN),
 
     // Remedy: Restore what is missing, and then run [`weir cluster
-    // acknowledge-loss`](docs/guides/health.md#possible-data-loss).
+    // acknowledge-loss`](docs/guides/recovery.md#possible-data-loss).
     /// A partition may lack acknowledged records, as after an unclean election. Until an operator
     /// acknowledges this, Kafka's share consumers wait on that partition. `weir explain` also uses
     /// this code for a quorum recovery.
     POSSIBLE_DATA_LOSS(DEGRADED, EXPLAIN, MAY_FAIL_REQUESTS),
-    /// The metadata quorum was recovered, which may have lost records and metadata changes. Until
-    /// an operator acknowledges this, Kafka's share consumers, reads below a local log start and
-    /// deletions of objects wait.
+    /// A quorum recovery may have lost records and metadata changes. Until an operator acknowledges
+    /// this, Kafka's share consumers, reads below a local log start and deletions of objects wait.
     QUORUM_RECOVERED(DEGRADED, MAY_FAIL_REQUESTS),
 
-    // Remedy: [Export or restore](docs/guides/runbook.md#quarantined-records) what you need with
+    // Remedy: [Export or restore](docs/guides/recovery.md#quarantined-records) what you need with
     // `weir quarantine`, and discard the rest.
     /// A node has [partitions that are not in the cluster's
-    /// metadata](docs/guides/runbook.md#orphaned-partitions).
+    /// metadata](docs/guides/recovery.md#orphaned-partitions).
     ORPHANED_PARTITIONS(DEGRADED),
     /// A node keeps quarantined records, which may be the last copy. The finding gives their size.
     RECORDS_QUARANTINED(DEGRADED),
 
-    // Remedy: Remove the obstacle to [compaction](docs/guides/operations.md#compaction) that the
+    // Remedy: Remove the obstacle to [compaction](docs/guides/storage.md#compaction) that the
     // finding states.
     /// The compaction backlog of a replica keeps growing or has stalled, or a batch keeps [expired
-    /// tombstones](docs/guides/operations.md#tombstones).
+    /// tombstones](docs/guides/storage.md#tombstones).
     COMPACTION_BEHIND(DEGRADED, MAY_NAME_TOPICS),
 
     // Section: Layout, configuration and planned operations
@@ -268,8 +265,8 @@ public enum HealthCode {
     REASSIGNMENT_BLOCKED(EXPLAIN),
 
     // Remedy: If `weir cluster decommission ID` was interrupted, run it again.
-    /// A node is being decommissioned, but has no replicas left or has some that are not being
-    /// reassigned.
+    /// A decommission is not progressing. The node has no replicas left, or has some that are not
+    /// being reassigned.
     DECOMMISSION_UNFINISHED(NOTICE),
 
     // Remedy: Switch the machine off.
@@ -277,12 +274,12 @@ public enum HealthCode {
     NODE_DECOMMISSIONED(NOTICE),
 
     // Remedy: Add the address in the notice to `cluster.bootstrap` on all nodes.
-    /// The responding node has a [static
-    /// configuration](docs/guides/static-configuration.md#add-a-node) that omits a registered node.
+    /// The responding node has a [static configuration](docs/guides/containers.md#add-a-node) that
+    /// omits a registered node.
     NODES_NOT_LISTED(NOTICE),
 
     // Remedy: Set `broker.rack` on every node, and use at least three
-    // [racks](docs/guides/quorum.md#racks).
+    // [racks](docs/guides/deploy.md#racks).
     /// Only some nodes have `broker.rack`.
     NODES_WITHOUT_RACK(NOTICE),
     /// The nodes are in two racks. Surviving the loss of either needs a third.
@@ -290,10 +287,10 @@ public enum HealthCode {
 
     // Remedy: Run `weir topic alter TOPIC --replication-factor 3`. With three replicas or more,
     // lower `min.insync.replicas`.
-    /// The cluster has at least three nodes, but some topics have only one replica.
+    /// Some topics have only one replica. Reported only with at least three nodes.
     SINGLE_REPLICA_TOPICS(NOTICE),
-    /// The cluster has at least three nodes, but wherever a topic's replicas are placed, the loss
-    /// of one node or rack leaves fewer than `min.insync.replicas`.
+    /// The loss of one node or rack would leave a topic below `min.insync.replicas`. That holds
+    /// wherever its replicas are placed. Reported only with at least three nodes.
     TOPICS_WITHOUT_SPARE_REPLICA(NOTICE),
 
     // Remedy: Run `weir cluster balance`.
@@ -301,7 +298,7 @@ public enum HealthCode {
     REPLICAS_SHARE_RACK(NOTICE),
 
     // Remedy: [Remove the line from the file, or give the cluster its
-    // value](docs/guides/runbook.md#topic-defaults-differ).
+    // value](docs/guides/storage.md#topic-defaults).
     /// A topic default in a node's configuration file differs from the cluster's value.
     TOPIC_DEFAULTS_DIFFER(DEGRADED),
 
@@ -332,7 +329,7 @@ public enum HealthCode {
     RECORD_NOT_DOWNLOADED(EXPLAIN),
 
     // Remedy: [Resolve the conflict](docs/guides/runbook.md#weirremotelogconflict).
-    /// The object store contradicts the metadata, so the leader neither uploads nor deletes.
+    /// The object store contradicts the metadata. The leader neither uploads nor deletes.
     REMOTE_LOG_CONFLICT(BROKEN, MAY_NAME_TOPICS),
 
     // Remedy: [Put the object back, or move the consumers past its
@@ -343,25 +340,25 @@ public enum HealthCode {
 
     // Section: Clients, transactions and schemas
 
-    // Remedy: [Find the client](docs/guides/quotas.md#finding-and-stopping-a-client), and correct
-    // or block it.
-    /// A user or client is at its share of groups, transactional ids, topics or producer state, or
-    /// has been refused or stalled at its share of a [memory
-    /// budget](docs/guides/memory.md#owners-and-fair-shares) for about 15 seconds.
+    // Remedy: [Find the client](docs/guides/limits.md#find-and-stop-a-client), and correct or block
+    // it.
+    /// A user or client has used up its [share of memory](docs/guides/limits.md#fair-shares). It is
+    /// at its share of groups, transactional ids, topics or producer state, or has been refused or
+    /// stalled at its share of a memory budget for about 15 seconds.
     CLIENT_AT_MEMORY_LIMIT(DEGRADED),
-    /// A transaction coordinator has [no memory](docs/guides/memory.md#transactional-ids) for the
-    /// new transactional ids of the user or address that the finding names.
+    /// A coordinator has [no memory](docs/guides/limits.md#memory) for a client's new transactional
+    /// ids. The finding names the user or address.
     TRANSACTIONAL_IDS_AT_LIMIT(DEGRADED),
 
-    // Remedy: Wait until the [transaction](docs/guides/operations.md#transactions) ends. If its
+    // Remedy: Wait until the [transaction](docs/guides/transactions.md#operating) ends. If its
     // application is stuck, run `weir transaction abort`.
-    /// A transaction has been open for 15 minutes, and readers of committed records wait for it.
+    /// A transaction has been open for 15 minutes. Readers of committed records wait for it.
     TRANSACTION_LONG_OPEN(DEGRADED),
     /// Readers of committed records wait at `offset` for a transaction that has been open for
     /// `duration_ms`. Up to `records` records are held back. This is not a problem unless it lasts.
     TRANSACTION_OPEN(EXPLAIN),
-    /// The record is replicated, but readers of committed records do not get it before the
-    /// transaction that begins at `offset` has ended.
+    /// Readers of committed records must wait for the open transaction at `offset`. The record
+    /// itself is replicated.
     RECORD_NOT_STABLE(EXPLAIN),
     /// An open transaction has had offsets for some of a group's partitions for `duration_ms`. No
     /// other consumer can start reading them until it ends.
@@ -371,18 +368,17 @@ public enum HealthCode {
     GROUP_WAITS_FOR_TRANSACTION(EXPLAIN),
 
     // Remedy: Restore access to the [external
-    // registry](docs/guides/schema-decoding.md#an-external-registry), or provide [memory for
-    // schemas](docs/guides/memory.md#schemas).
-    /// For at least 10 seconds, a node has repeatedly failed to load schemas from an external
-    /// registry, or has had too little heap for a schema or record. The finding ends 30 seconds
-    /// after the last failure.
+    // registry](docs/guides/schemas.md#an-external-registry), or provide [memory for
+    // schemas](docs/guides/limits.md#memory).
+    /// A node cannot load schemas from an external registry, or has too little heap for them. The
+    /// finding begins after 10 seconds of failures, and ends 30 seconds after the last.
     SCHEMAS_UNAVAILABLE(DEGRADED),
 
     // Section: Consumer groups and share groups
 
     // Remedy: Correct the slow members, or [add more](docs/guides/runbook.md#weirgrouplagging).
-    /// A [consumer group or share group](docs/guides/health.md#consumer-groups) is far behind, or
-    /// is falling further behind.
+    /// A [group](docs/guides/runbook.md#weirgrouplagging) is far behind, or is falling further
+    /// behind.
     GROUP_LAGGING(DEGRADED),
     /// Assigned partitions have a lag of `records`. `duration_ms` is the longest time that one of
     /// them has had no commit.
@@ -391,8 +387,8 @@ public enum HealthCode {
     SHARE_BACKLOG(EXPLAIN),
 
     // Remedy: Start a consumer, or delete the group if it is no longer needed.
-    /// A [consumer group or share group](docs/guides/health.md#consumer-groups) has no members, and
-    /// new records are waiting for it.
+    /// A [group](docs/guides/runbook.md#weirgrouplagging) has no members, and new records are
+    /// waiting for it.
     GROUP_WITHOUT_MEMBERS(DEGRADED),
     /// The consumer group has no members. Its offsets expire in `duration_ms`.
     GROUP_EMPTY(EXPLAIN),
@@ -410,44 +406,44 @@ public enum HealthCode {
     GROUP_TOPICS_MISSING(EXPLAIN),
 
     // Remedy: Process the backlog before it expires, or extend the topic's retention.
-    /// [Retention is near](docs/guides/health.md#warnings-before-retention) a record that a group
+    /// [Retention is near](docs/guides/runbook.md#weirsharerecordsexpiring) a record that a group
     /// has not finished. It is a finding for a share group, and a notice for a consumer group
     /// without members.
     GROUP_RECORDS_EXPIRING(DEGRADED, NOTICE, EXPLAIN),
 
     // Remedy: Produce the removed records again, and raise the retention. For a consumer group,
-    // [reset its offsets or acknowledge the loss](docs/guides/health.md#missed-records).
+    // [reset its offsets or acknowledge the loss](docs/guides/groups.md#missed-records).
     /// Up to `records` records left the log before a group had finished them. It is a finding for a
     /// consumer group whose members consume that topic, and a notice for an idle group.
     GROUP_RECORDS_REMOVED(DEGRADED, NOTICE, EXPLAIN),
-    /// Within the last hour, retention or truncation was found to have removed records that a share
-    /// group had not finished.
+    /// Retention or truncation has removed unfinished records of a share group. It is reported for
+    /// an hour.
     SHARE_RECORDS_REMOVED(DEGRADED),
 
     // Remedy: [Make the dead-letter topic
-    // writable](docs/guides/dead-letters.md#when-dead-letters-cannot-be-written).
+    // writable](docs/guides/queues.md#when-dead-letters-cannot-be-written).
     /// A share group cannot write dead letters, and keeps the records.
     DEAD_LETTERS_FAILING(DEGRADED),
     /// `records` records are kept because their dead letters cannot be written.
     SHARE_DEAD_LETTERS_FAILING(EXPLAIN),
 
     // Remedy: Run `weir explain group`, and follow its advice.
-    /// A share group with members has finished no record for a minute in a partition that is
-    /// unreadable or at a limit. While reads fail, only finishing the oldest record counts. A
+    /// A share group with members has finished nothing in a partition for a minute. The partition
+    /// is unreadable or at a limit. While reads fail, only finishing the oldest record counts. A
     /// discarded record never does.
     SHARE_GROUP_STALLED(DEGRADED),
 
     // Remedy: [Fix the handler](docs/guides/runbook.md#weirsharerecordsfailing), or give up a
     // record that can never succeed.
-    /// A share group keeps retrying `records` records that fail again and again, usually from their
+    /// A share group keeps retrying `records` failing records. They are usually reported from their
     /// fifth failure. The first is at `offset`.
     SHARE_RECORDS_FAILING(DEGRADED, EXPLAIN),
 
     // Remedy: [Set a dead-letter topic](docs/guides/runbook.md#weirsharerecordsdiscarded) to keep
     // such records.
-    /// Since a share group's last reset, `records` records were rejected, reached the delivery
-    /// limit or were given up by an operator. It is a finding for an hour after a record was
-    /// discarded without a dead letter.
+    /// A share group has given up `records` records since its last reset. They were rejected,
+    /// reached the delivery limit or were given up by an operator. It is a finding for an hour
+    /// after a record was discarded without a dead letter.
     SHARE_RECORDS_GIVEN_UP(DEGRADED, EXPLAIN),
 
     // Section: States that need no action
@@ -455,7 +451,7 @@ public enum HealthCode {
     // Remedy: Wait. The state ends by itself.
     /// Reassignments are queued or running.
     REASSIGNMENTS_RUNNING(NOTICE),
-    /// A node is being decommissioned, and its replicas are being reassigned.
+    /// A node is being decommissioned. Its replicas are being reassigned.
     NODE_DECOMMISSIONING(NOTICE),
     /// The partition's reassignment is queued or running. `nodes` receive new replicas.
     REASSIGNING(EXPLAIN),
@@ -464,10 +460,11 @@ public enum HealthCode {
     HIGH_WATERMARK_NOT_READY(EXPLAIN),
     /// The replica lags by `records` records. It has all records below `offset`.
     REPLICA_CATCHING_UP(EXPLAIN),
-    /// The replica has all committed records, and the controller has not yet added it to the ISR.
+    /// The replica is about to join the ISR. It has all committed records, and the controller has
+    /// not yet added it.
     REPLICA_JOINING(EXPLAIN),
-    /// The partition is offline, and this replica's node has not yet reported its log end offset
-    /// after a crash.
+    /// The replica's node has not reported its log end offset since a crash. The partition is
+    /// offline.
     REPLICA_RECOVERING(EXPLAIN),
     /// The record is appended but not yet replicated to `nodes`. It is neither acknowledged for
     /// `acks=all` nor visible to consumers.
@@ -495,17 +492,17 @@ public enum HealthCode {
     RECORD_COMPACTED(EXPLAIN),
     /// A `DeleteRecords` request deleted all records below `offset`.
     RECORD_DELETED(EXPLAIN),
-    /// The offset is in a gap of a non-compacted topic, such as a gap left by a salvage. The log
+    /// The offset is in a gap, for example after a salvage. The topic is not compacted. The log
     /// continues at or above `offset`.
     RECORD_MISSING(EXPLAIN),
-    /// The offset belongs to a control batch, which consumers never receive as a record.
+    /// The offset belongs to a control batch. Consumers never receive it as a record.
     RECORD_IS_CONTROL(EXPLAIN),
     /// The record belongs to an aborted transaction, whose marker is at `offset`. Only readers of
     /// uncommitted records get it.
     RECORD_ABORTED(EXPLAIN),
 
     // Remedy: None.
-    /// The partition has a leader, all replicas are in sync, and replication is not delayed.
+    /// The partition has a leader, and all replicas are in sync. Replication is not delayed.
     /// Replicas that a reassignment has added may still be catching up.
     HEALTHY(EXPLAIN),
     /// The record is committed and visible to consumers.
@@ -514,8 +511,8 @@ public enum HealthCode {
     RECORD_NOT_WRITTEN(EXPLAIN),
     /// Every partition is assigned, and the group has no lag.
     GROUP_HEALTHY(EXPLAIN),
-    /// Some members have no partitions because other members own them all. They take over when one
-    /// of those leaves.
+    /// Some members have no partitions. Other members own them all. They take over when one of
+    /// those leaves.
     GROUP_MEMBERS_STANDBY(EXPLAIN),
     /// The share group will not deliver the record again.
     SHARE_RECORD_FINISHED(EXPLAIN),
@@ -523,9 +520,9 @@ public enum HealthCode {
     // Section: Codes of newer versions
 
     // Remedy: Follow the message.
-    /// A health problem that a newer node reports with a code that this version does not know.
+    /// A newer node reports a health problem that this version does not know.
     OTHER(DEGRADED, BROKEN, MAY_NAME_TOPICS),
-    /// A diagnosis that a newer node reports with a code that this version does not know.
+    /// A newer node reports a diagnosis that this version does not know.
     UNSPECIFIED(EXPLAIN);
 
     /// Says where a code appears, and how a health finding with that code is treated.

@@ -3,8 +3,13 @@ package dev.weir.broker.foundation.security.table;
 
 import dev.weir.broker.kafka.KafkaApiNames;
 import dev.weir.broker.kafka.protocol.KafkaApi;
+import dev.weir.testkit.ReferenceText;
 
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /// Generates `docs/reference/permissions.md`, the page that lists the permissions required by each
@@ -14,56 +19,91 @@ final class PermissionsPage {
             """
             # Permissions
 
-            <!-- AuthorizationTableTest writes this page. -->
+            <!-- Generated from Requirements.java. Do not edit. -->
 
-            This page lists the permissions that each request needs on a cluster with `tls.dir`. A test checks, for each row, that
-            the listed permissions are sufficient and that none of them can be left out. [Authorization](../guides/authorization.md)
-            explains how ACLs grant them.
+            This page lists the permissions that each request needs on a secure cluster, on every topic and group that it names.
+            [ACLs](../guides/security.md#users-and-acls) grant them, and super users need none. The `weir` command, the Java client
+            and the console use gRPC. Kafka's requests have [a few differences](kafka-compatibility.md#authorization) from Apache
+            Kafka.
 
-            A request needs all permissions of its row, on each topic and group that it names. "None" means that any authenticated
-            user may send it. Super users need no permissions. The `weir` command, the Java client and the console use the gRPC API.
-            In a row with both words, "or" binds more tightly than "and".
+            "None" admits every authenticated user, and "or" binds more tightly than "and". Responses and subscription patterns omit
+            the topics, groups and transactional ids on which the user lacks `DESCRIBE`. Open `Produce`, `Fetch` and `Receive`
+            streams are checked for every message.
 
-            ## gRPC
-
-            A denied request fails with [`ACL_DENIED`](errors.md). If it refers to a topic by id, and the user may not describe that
-            topic, it fails with `UNKNOWN_TOPIC_ID` instead. The services in `weir.internal.v1` accept only a node's certificate.
-
+            | Permissions | gRPC methods | Kafka APIs |
+            |---|---|---|
             %s
-            ## Kafka
-
-            A denied request fails with `TOPIC_AUTHORIZATION_FAILED`, `GROUP_AUTHORIZATION_FAILED` or `CLUSTER_AUTHORIZATION_FAILED`,
-            depending on the resource. The permissions are those of Apache Kafka, with
-            [a few differences](kafka-differences.md#authorization).
+            ## Special cases
 
             %s\
             """;
 
+    /// Matches the notes that only apply a rule of the introduction to one request.
+    private static final Pattern GENERAL_NOTE =
+            Pattern.compile(
+                    """
+                    (Shows|Lists|A pattern matches|A request for all partitions shows) only [^.`]+ \
+                    with `DESCRIBE`[^.`]*\\.\
+                    |A request for all topics omits those without `DESCRIBE`\\.\
+                    |Checked for every [^.]+\\.\
+                    """);
+
     private PermissionsPage() {}
 
     static String of(List<Requirement> requirements) {
-        var byProtocol =
-                requirements.stream().collect(Collectors.partitioningBy(Requirement::isGrpc));
-        return TEMPLATE.formatted(table(byProtocol.get(true)), table(byProtocol.get(false)));
+        var table = new StringBuilder();
+        groupBy(requirements, PermissionsPage::needs)
+                .forEach(
+                        (needs, group) ->
+                                table.append(
+                                        "| %s | %s | %s |\n"
+                                                .formatted(
+                                                        needs,
+                                                        names(group, true),
+                                                        names(group, false))));
+        var notes =
+                groupBy(requirements, PermissionsPage::specialCase).entrySet().stream()
+                        .filter(entry -> !entry.getKey().isEmpty())
+                        .map(entry -> allNames(entry.getValue()) + ": " + entry.getKey())
+                        .sorted()
+                        .map(ReferenceText::listItem)
+                        .collect(Collectors.joining());
+        return TEMPLATE.formatted(table, notes);
     }
 
-    private static String table(List<Requirement> requirements) {
+    private static Map<String, List<Requirement>> groupBy(
+            List<Requirement> requirements, Function<Requirement, String> key) {
         return requirements.stream()
-                .map(each -> "| %s | %s | %s |\n".formatted(name(each), needs(each), each.note()))
-                .collect(
-                        Collectors.joining(
-                                "", "| Request | Permissions | Notes |\n|---|---|---|\n", ""));
+                .collect(Collectors.groupingBy(key, TreeMap::new, Collectors.toList()));
+    }
+
+    private static String specialCase(Requirement requirement) {
+        return GENERAL_NOTE.matcher(requirement.note()).replaceAll("").strip();
+    }
+
+    private static String allNames(List<Requirement> requirements) {
+        var grpc = names(requirements, true);
+        var kafka = names(requirements, false);
+        return kafka.isEmpty() ? grpc : (grpc.isEmpty() ? "" : grpc + ", ") + "Kafka's " + kafka;
+    }
+
+    private static String names(List<Requirement> requirements, boolean isGrpc) {
+        return requirements.stream()
+                .filter(requirement -> requirement.isGrpc() == isGrpc)
+                .map(PermissionsPage::name)
+                .collect(Collectors.joining(", "));
     }
 
     private static String name(Requirement requirement) {
+        var api = requirement.api();
         var name =
                 requirement.isGrpc()
-                        ? requirement.api().replace("weir.v1.", "")
-                        : KafkaApiNames.of(KafkaApi.valueOf(requirement.api()));
+                        ? api.substring(api.indexOf('/') + 1)
+                        : KafkaApiNames.of(KafkaApi.valueOf(api));
         return "`"
                 + name
                 + "`"
-                + (requirement.variant().isEmpty() ? "" : ", " + requirement.variant());
+                + (requirement.variant().isEmpty() ? "" : " (" + requirement.variant() + ")");
     }
 
     private static String needs(Requirement requirement) {
