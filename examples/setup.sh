@@ -53,16 +53,21 @@ if ! $python -c 'import grpc' 2>/dev/null; then
     command -v python3 >/dev/null || fail "python3 was not found" "install Python 3.9 or newer"
     python_from_pypi 2>/dev/null || python_from_debian
 fi
+outputs="--python_out=python --pyi_out=python --grpc_python_out=python"
 if $python -c 'import grpc_tools' 2>/dev/null; then
-    $python -m grpc_tools.protoc -I $protos -I $imports --python_out=python --grpc_python_out=python $sources
+    $python -m grpc_tools.protoc -I $protos -I $imports $outputs $sources
 else
-    protoc -I $protos -I $imports --python_out=python --grpc_python_out=python \
-        --plugin=protoc-gen-grpc_python="$(command -v grpc_python_plugin)" $sources
+    protoc -I $protos -I $imports $outputs --plugin=protoc-gen-grpc_python="$(command -v grpc_python_plugin)" $sources
 fi
+# mypy checks the examples against the generated type hints, but those do not pass its strict mode themselves.
+for hints in python/weir/v1/*.pyi python/google/rpc/*.pyi; do echo '# mypy: ignore-errors' >>"$hints"; done
 
 if ! command -v npm >/dev/null; then
     echo "The Python examples are ready. The Node.js examples need Node.js 26 or newer: install it and run this again." >&2
     exit 0
 fi
+rm -rf node/protos
+mkdir node/protos
+cp -R $protos/weir $imports/google node/protos
 cd node
 npm ls >/dev/null 2>&1 || npm ci --no-audit --no-fund

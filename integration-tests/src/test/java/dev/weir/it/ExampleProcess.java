@@ -67,11 +67,21 @@ final class ExampleProcess implements AutoCloseable {
         return start(command.toList(), "", arguments);
     }
 
-    /// Starts the worker of a share group, which exists in Python.
-    static ExampleProcess startWorker(String... arguments) {
-        var command =
-                Language.PYTHON.command.stream().map(each -> each.replace("orders", "worker"));
-        return start(command.toList(), "", arguments);
+    /// Starts the worker of a share group, which exists in Python and Node.js.
+    static ExampleProcess startWorker(Language language, String profile, String... arguments) {
+        var command = language.command.stream().map(each -> each.replace("orders", "worker"));
+        return start(command.toList(), profile, arguments);
+    }
+
+    /// Starts the example of request and reply, which exists in Python.
+    static ExampleProcess startRequestReply(String... arguments) {
+        var python = Language.PYTHON.command.getFirst();
+        return start(List.of(python, "../examples/python/request_reply.py"), "", arguments);
+    }
+
+    /// Starts the tracing example, with a Python that has the OpenTelemetry SDK.
+    static ExampleProcess startTracing(String... arguments) {
+        return start(List.of("python-tracing", "../examples/python/tracing.py"), "", arguments);
     }
 
     private static ExampleProcess start(

@@ -17,8 +17,6 @@ import dev.weir.api.v1.AclResourceType;
 import dev.weir.api.v1.DescribeGroupRequest;
 import dev.weir.api.v1.DescribeGroupResponse;
 import dev.weir.api.v1.GroupServiceGrpc;
-import dev.weir.broker.TestCluster;
-import dev.weir.broker.api.TestApiClient;
 import dev.weir.client.AdminResults;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.NewTopic;
@@ -38,6 +36,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -152,8 +151,42 @@ class ExamplesIT {
         assertConnectsWithProfile(language);
     }
 
-    /// The user has only the permissions that `examples/README.md` names.
     private void assertConnectsWithProfile(Language language) {
+        withSecureNode((nodes, profile) -> assertProducesAndConsumes(language, nodes, profile));
+    }
+
+    private static void assertProducesAndConsumes(Language language, String nodes, String profile) {
+        var orders = orders(0, 20);
+        try (var consumer =
+                        ExampleProcess.start(language, profile, "consume", nodes, TOPIC, GROUP);
+                var producer = ExampleProcess.start(language, profile, "produce", nodes, TOPIC)) {
+            producer.write(orders);
+            producer.finish();
+            consumer.awaitPrinted(orders.size());
+            assertThat(consumer.printed()).isEqualTo(orders);
+        }
+    }
+
+    @Tag("clients")
+    @ParameterizedTest
+    @EnumSource(names = {"NODE", "PYTHON"})
+    void workerConnectsWithProfile(Language language) {
+        withSecureNode((nodes, profile) -> assertProducesAndShips(language, nodes, profile));
+    }
+
+    private static void assertProducesAndShips(Language language, String nodes, String profile) {
+        try (var worker = ExampleProcess.startWorker(language, profile, nodes, TOPIC, GROUP);
+                var producer = ExampleProcess.start(language, profile, "produce", nodes, TOPIC)) {
+            producer.write(List.of(WorkerExamplesIT.job("Oslo"), WorkerExamplesIT.job("Rome")));
+            producer.finish();
+            worker.awaitPrinted(2);
+            assertThat(worker.printed()).containsExactly("shipping to Oslo", "shipping to Rome");
+        }
+    }
+
+    /// Passes the address of a secure node and the profile of a user to `test`. The user has only
+    /// the permissions that `examples/README.md` names.
+    private void withSecureNode(BiConsumer<String, String> test) {
         var files = directory.resolve("certificates");
         CliRunner.run(
                         "cluster",
@@ -186,20 +219,7 @@ class ExamplesIT {
                                     allowAlice(ACL_OPERATION_READ, ACL_RESOURCE_TYPE_TOPIC, TOPIC),
                                     allowAlice(
                                             ACL_OPERATION_READ, ACL_RESOURCE_TYPE_GROUP, GROUP)));
-            var profile = files.resolve("users/alice").toString();
-            var nodes = cluster.bootstrap();
-            var orders = orders(0, 20);
-
-            try (var consumer =
-                            ExampleProcess.start(
-                                    language, profile, "consume", nodes, TOPIC, GROUP);
-                    var producer =
-                            ExampleProcess.start(language, profile, "produce", nodes, TOPIC)) {
-                producer.write(orders);
-                producer.finish();
-                consumer.awaitPrinted(orders.size());
-                assertThat(consumer.printed()).isEqualTo(orders);
-            }
+            test.accept(cluster.bootstrap(), files.resolve("users/alice").toString());
         }
     }
 
@@ -268,21 +288,6 @@ class ExamplesIT {
             producer.finish();
             consumer.awaitPrinted(orders.size());
             assertThat(byCustomer(consumer.printed())).isEqualTo(byCustomer(orders));
-        }
-    }
-
-    @Test
-    @Tag("clients")
-    void pythonWorkerAcceptsEachOrder() {
-        try (var node = TestCluster.singleNode(directory)) {
-            var api = new TestApiClient(node.channel());
-            api.append(api.createTopic(TOPIC, 1), TestApiClient.batch("a", "b", "c"));
-
-            // The worker receives an order only after it has acknowledged the previous one.
-            try (var worker = ExampleProcess.startWorker(node.address(), TOPIC, GROUP)) {
-                worker.awaitPrinted(3);
-                assertThat(worker.printed()).containsExactly("a", "b", "c");
-            }
         }
     }
 
