@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.output;
 
+import com.google.common.io.CharStreams;
 import com.google.gson.stream.JsonWriter;
 
 import dev.weir.common.text.TextEscaper;
@@ -8,7 +9,6 @@ import dev.weir.common.text.TextEscaper;
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
-import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
@@ -38,9 +38,10 @@ public final class JsonBuilder {
     /// Returns the object as one line of JSON.
     @Override
     public String toString() {
-        var text = new StringWriter();
+        var text = new StringBuilder(256);
         try {
-            writeObject(new JsonWriter(text), this);
+            // A StringWriter would take a lock for every token.
+            writeObject(new JsonWriter(CharStreams.asWriter(text)), this);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -3,6 +3,8 @@ package dev.weir.cli.output;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.base.Utf8;
+
 import dev.weir.record.Record;
 
 import org.jspecify.annotations.Nullable;
@@ -10,7 +12,6 @@ import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.util.Base64;
 
 /// Formats a record as one line of JSON. A key or value that is valid UTF-8 is written as a string;
@@ -59,11 +60,11 @@ public final class RecordJsonFormatter {
             json.put(name, null);
             return;
         }
-        try {
-            json.put(name, UTF_8.newDecoder().decode(bytes.duplicate()).toString());
-        } catch (CharacterCodingException e) {
-            var copy = new byte[bytes.remaining()];
-            bytes.get(bytes.position(), copy);
+        var copy = new byte[bytes.remaining()];
+        bytes.get(bytes.position(), copy);
+        if (Utf8.isWellFormed(copy)) {
+            json.put(name, new String(copy, UTF_8));
+        } else {
             json.put(name + "Base64", Base64.getEncoder().encodeToString(copy));
         }
     }
