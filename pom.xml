@@ -52,7 +52,7 @@
     <protoc.version>4.33.2</protoc.version>
     <netty.version>4.2.22.Final</netty.version>
     <!-- 3.3.1 stops a new voter when two of its own threads write raft-meta.conf at once, which 3.3.0 only logs.
-         gRPC transport only (see docs/adr/0005). -->
+         gRPC transport only (see ADR 0005). -->
     <ratis.version>3.3.0</ratis.version>
     <micrometer.version>1.18.1</micrometer.version>
     <!-- The version that Micrometer uses. -->
@@ -306,7 +306,7 @@
         <version>1.9</version>
       </dependency>
       <dependency>
-        <!-- The Common Expression Language, for record filters (see docs/adr/0059). -->
+        <!-- The Common Expression Language, for record filters (see ADR 0059). -->
         <groupId>dev.cel</groupId>
         <artifactId>compiler</artifactId>
         <version>${cel.version}</version>
@@ -899,7 +899,7 @@
                       </ignoreClasses>
                     </dependency>
                     <dependency>
-                      <!-- broker-node has its own version of these classes; see docs/internals/request-work.md. -->
+                      <!-- broker-node has its own version of these classes; see docs/internals/architecture.md#work-per-request. -->
                       <groupId>org.apache.kafka</groupId>
                       <artifactId>kafka-clients</artifactId>
                       <ignoreClasses>

@@ -5,11 +5,11 @@
 #   scrape_configs:
 #     - job_name: weir
 #       static_configs: [{targets: ["node-1:9403", "node-2:9403", "node-3:9403"]}]    # each node's metrics.address
-#       # With tls.dir, add these lines. The files are the profile of a user with DESCRIBE on the cluster (docs/reference/tls.md).
+#       # With tls.dir, add these lines. The files are the profile of a user with DESCRIBE on the cluster (docs/guides/monitoring.md).
 #       scheme: https
 #       tls_config: {ca_file: weir/ca.crt, cert_file: weir/tls.crt, key_file: weir/tls.key}
 #
-# The cluster's metrics are the result of the health evaluation on the active controller (docs/guides/health.md); other nodes show NaN.
+# The cluster's metrics are the result of the health evaluation on the active controller (docs/guides/monitoring.md#health); other nodes show NaN.
 # The first four rules fire when that result is missing. WeirClusterUnhealthy and WeirClusterDegraded cover all findings that have no
 # rule of their own.
 groups:

@@ -49,7 +49,7 @@ storage:
   className: ""
   annotations: {}
 
-# Credentials for tiered storage; see docs/guides/tiered-storage.md. The bucket itself is a setting of the running
+# Credentials for tiered storage; see docs/guides/storage.md#tiered-storage. The bucket itself is a setting of the running
 # cluster. For an IAM role, leave this empty and annotate serviceAccount.
 tieredStorage:
   # An existing secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.

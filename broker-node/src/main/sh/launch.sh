@@ -3,14 +3,14 @@
 # The fixed JVM options are in the .jvm files. This script adds the options that depend on the command.
 home=${0%/*}
 kind=cli
-# The smallest memory limit for a node, and the least that it needs outside the heap; see docs/guides/memory.md.
+# The smallest memory limit for a node, and the least that it needs outside the heap; see docs/guides/deploy.md.
 min_limit_mib=512
 off_heap_mib=256
 # The largest heap that a node gets by default. A full garbage collection of a larger one could outlast its session.
 max_default_heap_mib=8192
-# Below this CPU limit, a node runs without the optimizing compiler; see docs/guides/sizing.md.
+# Below this CPU limit, a node runs without the optimizing compiler; see docs/guides/deploy.md.
 min_optimizing_millicores=250
-# From this heap size, a node uses transparent huge pages and a smaller young generation; see docs/guides/memory.md.
+# From this heap size, a node uses transparent huge pages and a smaller young generation; see docs/guides/deploy.md.
 min_large_heap_mib=1024
 # The options for commands that can transfer much data over TLS. Descriptor 9 is opened below.
 bulk=@/proc/self/fd/9/bulk.jvm

@@ -90,7 +90,7 @@ class KafkaPython:
             try:
                 self.client.init_transactions()
             except lib.errors.KafkaError as error:
-                # A known client bug: see docs/reference/client-compatibility.md.
+                # A known client bug: see docs/reference/kafka-compatibility.md.
                 if "Cancelled" not in str(error) or "node_id=bootstrap" not in str(error):
                     raise
                 self.client.close(timeout=0)

@@ -20,6 +20,8 @@ import java.io.IOException;
 /// cannot open directories.
 class WindowsFileSystemTest {
 
+    /// The embedded broker fails on Windows with `AccessDeniedException` for its directory
+    /// (spring-projects/spring-kafka 2073).
     @Test
     void createsAndFlushesDirectoriesWithoutPosix() throws IOException {
         try (var windows = Jimfs.newFileSystem(Configuration.windows())) {

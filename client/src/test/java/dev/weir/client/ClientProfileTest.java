@@ -40,6 +40,7 @@ class ClientProfileTest {
         assertThat(config.toString()).doesNotContain("123£", "dGVzd");
     }
 
+    /// The line break at the end of a token file is sent as part of the token (boardswarm PR 17).
     @Test
     void rereadsTokenFileAndIgnoresItsLineBreak() throws IOException {
         var credentials = Credentials.tokenFile(write("token", "a.b.c\n"));

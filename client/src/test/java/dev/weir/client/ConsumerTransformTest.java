@@ -71,6 +71,8 @@ class ConsumerTransformTest {
         assertThat(group.received).noneMatch(request -> request.contains("@"));
     }
 
+    /// After an abort, the consumer is not rewound correctly in all of its partitions
+    /// (confluentinc/librdkafka 3257).
     @ParameterizedTest
     @EnumSource
     void everyPartitionResumesAtItsFirstUncommittedRecord(Reaction reaction) {
@@ -99,6 +101,8 @@ class ConsumerTransformTest {
         assertThat(consumer.poll(Duration.ofMillis(50))).isEmpty();
     }
 
+    /// A consumer commits its transaction although it has lost its partitions
+    /// (confluentinc/librdkafka 3257).
     @Test
     void resultsOfRemovedMemberAreNotCommitted() {
         var isRemoved = new AtomicBoolean();

@@ -39,6 +39,8 @@ class ProxyFailuresTest {
         proxy.close();
     }
 
+    /// An ingress responds with HTTP 502, 503 or 504 while a pod restarts (kubernetes/ingress-nginx
+    /// 6273). Reported in traefik/traefik 4433.
     @ParameterizedTest
     @ValueSource(
             strings = {

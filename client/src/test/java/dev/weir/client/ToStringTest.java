@@ -55,11 +55,13 @@ class ToStringTest {
                                         .doesNotContain("@", "$", "Impl", "java."));
     }
 
+    /// A token's `toString` prints its secret (scribejava/scribejava 796).
     @Test
     void credentialsHideToken() {
         assertThat(Credentials.token(() -> "secret")).hasToString("Credentials[token]");
     }
 
+    /// A configuration's `toString` prints a password (apache/dubbo 6930).
     @Test
     void connectionConfigHidesPassword() {
         var config =

@@ -192,6 +192,8 @@ class TransactionsTest {
         assertThat(committed()).containsExactly("2");
     }
 
+    /// A record's delivery times out, and its transaction commits without it
+    /// (confluentinc/librdkafka 3325).
     @Test
     void recordThatTimedOutPreventsTheCommit() {
         node.reaction = _ -> FakeNode.Reaction.IGNORE;

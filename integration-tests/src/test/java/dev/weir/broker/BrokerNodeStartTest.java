@@ -74,6 +74,7 @@ class BrokerNodeStartTest {
         assertStartFails(settings).hasMessageContaining("format");
     }
 
+    /// A listener has an address of another host (etcd #9070).
     @ParameterizedTest
     @ValueSource(strings = {"listen", "internal.listen", "quorum.listen", "metrics"})
     void reportsListenAddressOfAnotherHost(String listener) {

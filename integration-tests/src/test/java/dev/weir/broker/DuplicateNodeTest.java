@@ -41,6 +41,8 @@ class DuplicateNodeTest {
         assertThat(controller.halts()).isEmpty();
     }
 
+    /// A second broker has the `node.id` of a running node, even the controller's (bitnami/charts
+    /// #2746).
     @Test
     void rejectsBrokerWithTheIdOfTheController() {
         var duplicate = formatted(1, "duplicate", Map.of());
@@ -75,6 +77,7 @@ class DuplicateNodeTest {
         start(clone).close();
     }
 
+    /// Two nodes have the same `advertised.address` (KAFKA-6394).
     @Test
     void rejectsAdvertisedAddressOfARunningNode() {
         var taken = controller.config().advertisedAddress().toString();
@@ -91,6 +94,8 @@ class DuplicateNodeTest {
         }
     }
 
+    /// A node gets the address of a stopped node, as happens with Kubernetes pods (Redpanda #9602,
+    /// Strimzi #3984).
     @Test
     void admitsBrokersThatSwapAddressesWhenTheyRestart() {
         var second = formatted(2, "second", Map.of());

@@ -145,6 +145,7 @@ class LargeRecordTest {
         assertReads(client, value);
     }
 
+    /// A record is larger than what the consumer fetches at once (pykafka#102, librdkafka#482).
     @Test
     void readsKafkaRecordOf20MbThroughAnyNode() throws Exception {
         var value = random(20_000_000);
@@ -178,6 +179,7 @@ class LargeRecordTest {
         assertThat(receipt.replicas()).hasSize(3);
     }
 
+    /// A record is larger than what a follower fetches at once (apache/kafka#6442).
     @Test
     @Tag("services")
     void followerCatchesUpWithLargeRecordOnSlowLink() {

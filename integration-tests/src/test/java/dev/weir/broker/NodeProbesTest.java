@@ -50,6 +50,8 @@ class NodeProbesTest {
         }
     }
 
+    /// A container has `http_proxy` set, and its health check goes to that proxy:
+    /// <https://github.com/DependencyTrack/dependency-track/pull/826>
     @Test
     @Tag("long")
     void imageCheckFollowsTheQuorumAndIgnoresProxyVariables(@TempDir Path directory)

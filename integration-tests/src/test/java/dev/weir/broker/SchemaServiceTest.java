@@ -80,6 +80,8 @@ class SchemaServiceTest {
         cluster.close();
     }
 
+    /// The same Protobuf schema is registered twice:
+    /// <https://github.com/Aiven-Open/karapace/issues/442>
     @Test
     void protobufSchemaThatIsRegisteredTwiceHasOneVersionAndIsFound() {
         var schema =

@@ -108,6 +108,8 @@ class SecureClientTest {
         node.close();
     }
 
+    /// A gRPC client keeps using its old certificate although its key manager has loaded the
+    /// renewed one (spring-boot 49831, tikv/client-java 608).
     @Test
     void streamsContinueWithRenewedCertificate() throws Exception {
         var expiry = Instant.now().plus(LIFETIME);
@@ -122,6 +124,8 @@ class SecureClientTest {
                 });
     }
 
+    /// A token file is read only once, so a rotated token needs a restart
+    /// (NVIDIA/multi-storage-client PR 88).
     @Test
     void streamsContinueWithRenewedTokenFile() throws Exception {
         var expiry = Instant.now().plus(LIFETIME);

@@ -117,6 +117,8 @@ class SlowClientLinkTest {
         upload(VERY_SLOW_BYTES_PER_S);
     }
 
+    /// A large message on a slow link delays the keepalive ping beyond its timeout
+    /// (grpc/grpc#22963).
     @Test
     void keepaliveToleratesDownloadLongerThanItsTimeout() throws IOException {
         download(VERY_SLOW_BYTES_PER_S);

@@ -34,6 +34,8 @@ class BackupVersionsTest {
 
     @TempDir private Path directory;
 
+    /// Support for old storage formats is removed, and old backups can no longer be restored:
+    /// <https://github.com/cockroachdb/cockroach/issues/117010>
     @ParameterizedTest(name = "version {0}")
     @CsvSource({
         "1, '', topic list, orders",

@@ -14,7 +14,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /// Tests that consumer groups and transactions keep working when a cluster shrinks from three nodes
-/// to one. It follows the procedure "Shrink below three nodes" in docs/guides/scaling.md.
+/// to one. It follows the procedure "Decommission a node" in docs/guides/operations.md.
 @Tag("long")
 class ClusterShrinkTest {
 

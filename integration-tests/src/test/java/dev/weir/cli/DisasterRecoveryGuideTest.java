@@ -25,7 +25,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 
-/// Tests the procedures of docs/guides/disaster-recovery.md with the documented commands.
+/// Tests the procedures of docs/guides/recovery.md with the documented commands.
 @Tag("commands")
 class DisasterRecoveryGuideTest {
     private ClusterOperator operator;

@@ -64,6 +64,8 @@ class MissingSegmentsTest {
         cluster.close();
     }
 
+    /// The newest file of a stream is deleted, so its sequence numbers fall behind the consumers'
+    /// positions (nats-server 6600).
     @Test
     void segmentsDeletedOnStoppedNodesAreRefilledOrSalvaged() throws IOException {
         var topics = List.of("refilled", "combined", "oldest", "middle", "newest");

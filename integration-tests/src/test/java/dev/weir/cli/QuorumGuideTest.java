@@ -35,8 +35,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Tests the procedures of docs/guides/quorum.md with the documented commands. Unless a procedure
-/// says otherwise, no configuration file is changed after a node's first start.
+/// Tests the procedures of docs/guides/operations.md with the documented commands. Unless a
+/// procedure says otherwise, no configuration file is changed after a node's first start.
 @Tag("commands")
 class QuorumGuideTest {
     private ClusterOperator operator;
@@ -53,6 +53,9 @@ class QuorumGuideTest {
         cluster.close();
     }
 
+    /// The offsets topic keeps the single replica with which it was created:
+    /// <https://github.com/Yolean/kubernetes-kafka/issues/139>
+    /// <https://github.com/etcd-io/etcd/issues/7820>
     @Test
     void growsFromOneVoterToThreeAndSurvivesTheLossOfTheFirst() throws IOException {
         operator.startVoters(1);
@@ -127,6 +130,8 @@ class QuorumGuideTest {
         }
     }
 
+    /// The controller crashes when the leader is removed from the voters:
+    /// <https://github.com/apache/kafka/pull/17146>
     @Test
     void swapsTheLeaderForAnObserverUnderLoadAndKeepsTheRolesAfterARestart() {
         operator.startVoters(3);
@@ -168,6 +173,8 @@ class QuorumGuideTest {
         operator.awaitHealthy();
     }
 
+    /// A member is added while another is dead, and the majority is lost:
+    /// <https://github.com/etcd-io/etcd/issues/6103>
     @Test
     void replacesAWipedVoterInOneStepAndRefusesRiskyChanges() throws IOException {
         operator.startVoters(3);
@@ -210,6 +217,8 @@ class QuorumGuideTest {
         operator.runOn(3, "topic create later").succeeded();
     }
 
+    /// A removed member fails to restart:
+    /// <https://github.com/jgroups-extras/jgroups-raft/issues/245>
     @Test
     void stoppedNodesFindTheQuorumAfterAllTheirVotersWereReplaced() {
         operator.startVoters(3);

@@ -152,6 +152,7 @@ class ReassignmentCommandsTest {
     }
 
     /// A restarted node serves requests before its replicas are in sync.
+    /// <https://github.com/strimzi/strimzi-kafka-operator/issues/3749>
     @Test
     @Order(4)
     void rollingRestartWaitsUntilTheRestartedNodeHasCaughtUp() {

@@ -188,6 +188,7 @@ class RetentionCommandsTest {
         assertThat(compaction.out()).contains("10 record(s) become subject to compaction");
     }
 
+    /// The cluster's default is changed twice in a row (KAFKA-9254).
     @Test
     void clusterDefaultIsPreviewedForInheritingTopicsAndLeavesOverridesAlone() {
         create("follows", 1, "", 10);

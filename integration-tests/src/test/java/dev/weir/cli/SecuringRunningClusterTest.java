@@ -21,6 +21,8 @@ import java.util.function.IntConsumer;
 class SecuringRunningClusterTest {
     @TempDir private Path directory;
 
+    /// TLS between members is enabled on a running cluster, and they can no longer communicate
+    /// after the rolling update (etcd-druid 420).
     @Test
     void threeRollingRestartsSecureClusterWithoutLosingOrDuplicatingRecords() {
         var certificates = directory.resolve("certificates");

@@ -119,6 +119,8 @@ class SecurityCommandsTest {
                 .contains("admin created user alice", "admin deleted user alice");
     }
 
+    /// Deleting one user's ACL also deletes the same ACL for all users
+    /// (redhat-developer/app-services-cli 1250). Reported in apache/kafka 1468.
     @Test
     void revokeReportsWhatWasNotDeletedAndKeepsAclsOfAllUsers() {
         admin("acl grant bob --read news --read new* --host 10.0.0.7").succeeded();
@@ -146,6 +148,7 @@ class SecurityCommandsTest {
                 .contains("\"deletedCount\":1,", "\"permission\":\"deny\"");
     }
 
+    /// A grant for the name `*` becomes a prefix that matches nothing (confluentinc/kafka 1617).
     @Test
     void asteriskAloneIsLiteralWildcard() {
         admin("acl grant carol --operation describe,DescribeConfigs --topic * --cluster")

@@ -354,7 +354,7 @@ class UncleanElectionTest {
     }
 
     /// A copy of a running node has the record of its last start, so its restore looks like a
-    /// crash.
+    /// crash. <https://github.com/nats-io/nats-server/issues/5412>
     @Test
     void shareGroupRecordsALossThatTheControllerCannotSee(@TempDir Path copy) throws Exception {
         operator.run("cluster reassign t --partition 0 --to 3 --wait").succeeded();

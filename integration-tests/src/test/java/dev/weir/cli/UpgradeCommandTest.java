@@ -151,6 +151,8 @@ class UpgradeCommandTest {
         }
     }
 
+    /// A downgrade is unexpectedly impossible after the level was raised:
+    /// <https://issues.apache.org/jira/browse/KAFKA-15537>
     @Test
     void finalizesOnlyWithoutOldNodesAndAfterConfirmation() {
         try (var node = TestCluster.singleNode(directory)) {
@@ -201,6 +203,7 @@ class UpgradeCommandTest {
     }
 
     /// The older node offers none of the calls of the check, like the first builds.
+    /// <https://github.com/cockroachdb/cockroach/issues/24546>
     @Test
     void nodeChangesNoFileWhileAnOlderNodeRunsAndMigratesAfterItHasStopped() throws Exception {
         var loopback = new InetSocketAddress("127.0.0.1", 0);

@@ -35,7 +35,11 @@ import java.util.stream.IntStream;
 
 /// Sends the same generated request sequences to Apache Kafka and to Weir, and fails on every
 /// difference between the responses that [AllowedDifference] does not list. `CONTRIBUTING.md`
-/// describes the system properties.
+/// describes the main system properties.
+///
+/// `-Ddifferential.first=N` sets the first seed, and `-Ddifferential.trace=true` prints all
+/// messages. `-Ddifferential.kafka=HOST:PORT` and `-Ddifferential.weir=HOST:PORT` use running
+/// brokers in the test of one node.
 @Tag("upgrade")
 @Isolated("keeps two cores busy")
 @Execution(ExecutionMode.SAME_THREAD)

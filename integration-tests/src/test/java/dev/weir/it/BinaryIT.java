@@ -197,6 +197,7 @@ class BinaryIT {
         assertThat(list(cacheIn(environment))).containsExactly(unpacked);
     }
 
+    /// A cache cleaner deletes the unpacked files under a running node (dotnet/runtime 39515).
     @Test
     @Tag("tools")
     void runningNodeSurvivesTheDeletionOfAllUnpackedFiles() throws Exception {

@@ -51,6 +51,7 @@ class ClientPackagingIT {
 
     @TempDir Path directory;
 
+    /// A shaded jar loses gRPC's load balancer or name resolver (grpc/grpc-java 7124 and 10853).
     @Test
     void defaultShadedJarConnectsByAddressByNameAndWithTls() throws IOException {
         shade("");
@@ -83,12 +84,16 @@ class ClientPackagingIT {
         }
     }
 
+    /// Spring Boot 4.1 sets a protobuf-java that is older than a client's generated code
+    /// (camunda/camunda 63823).
     @Test
     void worksWithTheOlderProtobufOfSpringBoot() throws IOException {
         shade(BOM.formatted("org.springframework.boot", "spring-boot-dependencies", "4.1.0"));
         assertWorksInPlaintext();
     }
 
+    /// A BOM sets a much older library, and the application fails with a linkage error
+    /// (AxonIQ/AxonFramework 3391).
     @ParameterizedTest
     @CsvSource({
         "com.google.protobuf, protobuf-bom, 4.29.3",

@@ -114,6 +114,8 @@ class ClientTransactionsIT {
         }
     }
 
+    /// A transaction times out during a pause before its commit, and the commit reports success
+    /// (confluentinc/confluent-kafka-dotnet 1533).
     @Test
     void transactionThatTimedOutBeforeItsCommitIsRepeated() throws InterruptedException {
         cluster.createTopic(client, "slow", 1);

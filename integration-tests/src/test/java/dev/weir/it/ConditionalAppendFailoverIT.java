@@ -48,6 +48,8 @@ class ConditionalAppendFailoverIT {
     private static final TypedTopic<String, String> RECORDS =
             new TypedTopic<>(TOPIC, Serde.STRING, Serde.STRING);
 
+    /// Many writers use the same condition at once:
+    /// <https://github.com/nats-io/nats-server/issues/4320>
     @Test
     void counterIsExactAfterTenFailovers(@TempDir Path directory) {
         try (var cluster = ProcessCluster.start(directory, 3);

@@ -91,6 +91,8 @@ class ConsoleActionsIT {
         }
     }
 
+    /// Duplicate header names are lost when a record is produced from the page (provectus/kafka-ui
+    /// 4352).
     @Test
     void resendsMatchingRecordsByteForByteAndInOrder() {
         console.createTopic("dead-letters", 2);

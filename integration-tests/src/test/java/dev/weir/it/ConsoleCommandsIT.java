@@ -287,6 +287,8 @@ class ConsoleCommandsIT {
         awaitValue(() -> partitions(PartitionDescription::getLogStartOffset), List.of(10L, 10L));
     }
 
+    /// A reset to the earliest offset, a time or an offset moves the group to the end:
+    /// <https://github.com/provectus/kafka-ui/issues/4453>
     @ParameterizedTest
     @EnumSource
     void groupDialogsMatchTheirCommands(Trigger trigger) {
@@ -451,6 +453,8 @@ class ConsoleCommandsIT {
                         });
     }
 
+    /// A reset to a time ignores the minutes of a time zone such as +05:30:
+    /// <https://github.com/apache/kafka/pull/3626>
     @Test
     void consoleAndCliAcceptTheSameTimesAndOffsets() {
         console.load("history?until=2025-02-30");

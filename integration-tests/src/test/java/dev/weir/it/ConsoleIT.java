@@ -44,8 +44,7 @@ import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
 
 /// Tests the console's pages in a real browser, against three nodes with a producer and two
-/// consumer groups. `-Dconsole.pictures=true` regenerates the screenshots of
-/// `docs/guides/console.md`.
+/// consumer groups.
 @Tag("console")
 @ResourceLock("browser")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -202,9 +201,7 @@ class ConsoleIT {
     }
 
     private static Path screenshotPath(String name) {
-        return Boolean.getBoolean("console.pictures")
-                ? Path.of("../docs/guides/console", name + ".png")
-                : Path.of("target/console", name + ".png");
+        return Path.of("target/console", name + ".png");
     }
 
     @Test

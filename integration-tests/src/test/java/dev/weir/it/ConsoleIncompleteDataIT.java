@@ -112,6 +112,9 @@ class ConsoleIncompleteDataIT {
         }
     }
 
+    /// One partition without a leader makes the whole list of groups fail:
+    /// <https://github.com/redpanda-data/console/issues/2573>
+    /// <https://github.com/kafbat/kafka-ui/issues/675>
     @Test
     @Timeout(value = 15, unit = TimeUnit.MINUTES)
     void everyFigureIsTrueOrMarkedAsIncomplete() throws IOException {

@@ -152,6 +152,7 @@ class ConsoleInputsIT {
                 "console opens the record " + topic, Duration.ofMillis(Long.parseLong(elapsedMs)));
     }
 
+    /// Opening a record of 512 kB hangs the page (provectus/kafka-ui 1946).
     @Test
     void longKoreanTextOpensCompletely() {
         var sentence = "릴리스 노트: consumer group 재조정이 빨라졌습니다. ";
@@ -175,6 +176,8 @@ class ConsoleInputsIT {
                 .isTrue();
     }
 
+    /// A header is repeated thousands of times, and the page shows it once (provectus/kafka-ui
+    /// 4229, 4352).
     @Test
     void longKeysAndHeadersDoNotHideValues() {
         console.createTopic("keys", 1);

@@ -252,6 +252,8 @@ class ConsoleRecordsIT {
                 .doesNotContain("Show more");
     }
 
+    /// A 64-bit key is mistaken for Avro and is unreadable:
+    /// <https://github.com/provectus/kafka-ui/issues/1709>
     @Test
     void decodersApplyToListAndExportAndAreKeptInTheUrl() {
         console.createTopic("typed", 1);
@@ -310,6 +312,8 @@ class ConsoleRecordsIT {
         }
     }
 
+    /// A console loses headers with a repeated name when it produces a record:
+    /// <https://github.com/provectus/kafka-ui/issues/4352>
     @Test
     void sendAgainAndItsCommandKeepUnusualHeaders() {
         console.createTopic("unusual", 1);

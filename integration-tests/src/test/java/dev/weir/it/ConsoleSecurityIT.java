@@ -215,6 +215,8 @@ class ConsoleSecurityIT {
         call("AdminService/DeleteTopic", "{'topic':{'name':'orders-live'}}");
     }
 
+    /// After a session has expired, the login leads to the start page instead of the previous one
+    /// (elastic/kibana 57113).
     @Test
     void endedSessionReturnsToLoginAndThenToTheSamePage() throws Exception {
         var address = "topic?name=orders&tab=records&q=first+order";
@@ -231,6 +233,8 @@ class ConsoleSecurityIT {
         assertThat(browser.run("return location.href")).isEqualTo(base + "#" + address);
     }
 
+    /// A user who may not read a topic sees no error on its records page, and the cause is only in
+    /// the log (provectus/kafka-ui 3856).
     @Test
     void pagesNameMissingPermissionsAndDoNotRepeatDeniedCalls() throws Exception {
         openLogin("overview");
@@ -369,6 +373,8 @@ class ConsoleSecurityIT {
                 "{'filters':[{'principal':'User:viewer'},{'principal':'User:tenant'}]}");
     }
 
+    /// The button that creates an ACL is enabled for a user without that permission:
+    /// <https://github.com/kafbat/kafka-ui/issues/369>
     @Test
     void readOnlyUserIsOfferedNoChange() throws Exception {
         allow(
@@ -432,6 +438,8 @@ class ConsoleSecurityIT {
         awaitDenied();
     }
 
+    /// A user who is limited to a prefix can create topics of any name:
+    /// <https://github.com/provectus/kafka-ui/issues/4328>
     @Test
     void tenantIsOfferedOnlyTopicsAndAclsOfItsPrefix() throws Exception {
         allow(
@@ -575,6 +583,8 @@ class ConsoleSecurityIT {
         assertQuotas("[]");
     }
 
+    /// A topic whose name begins with an underscore counts as internal and cannot be deleted:
+    /// <https://github.com/provectus/kafka-ui/issues/2759>
     @Test
     void internalTopicsAreListedSeparatelyAndCannotBeDeleted() throws Exception {
         call("AdminService/CreateTopic", "{'name':'_schemas','partitions':1}");

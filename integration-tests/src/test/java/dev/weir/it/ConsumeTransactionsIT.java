@@ -38,6 +38,8 @@ class ConsumeTransactionsIT {
         node.close();
     }
 
+    /// An application commits and then reads the topic to its end, while an earlier transaction is
+    /// open (KAFKA-10167).
     @Test
     void untilEndWaitsForEarlierOpenTransactionAndNamesIt() throws Exception {
         node.run("topic", "create", "behind", "--partitions", "1").assertSucceeded();
@@ -62,6 +64,7 @@ class ConsumeTransactionsIT {
         }
     }
 
+    /// A tool that reads to the end hangs because the last offset is a marker (twmb/kcl 64).
     @Test
     void untilEndExitsAtTrailingMarkerAndCommitsPastIt() throws Exception {
         node.run("topic", "create", "ended", "--partitions", "1").assertSucceeded();

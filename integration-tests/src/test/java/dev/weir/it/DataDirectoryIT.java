@@ -96,6 +96,7 @@ class DataDirectoryIT {
 
     /// Commit e984165e wrote this directory with its command-line tool, because it has neither
     /// Kafka's protocol, transactions nor users. Its node was restarted once, and then killed.
+    /// <https://github.com/cockroachdb/pebble/issues/5969>
     @Test
     void readsDirectoryOfFeatureLevel1() throws IOException {
         try (var node = new SecureNodeProcess(directory, WeirBinary.FILE)) {

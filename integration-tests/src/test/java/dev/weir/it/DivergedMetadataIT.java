@@ -38,8 +38,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Tests recovery from diverged metadata logs, following "Metadata logs have diverged" in
-/// docs/guides/runbook.md.
+/// Tests recovery from diverged metadata logs, following "Metadata has diverged" in
+/// docs/guides/recovery.md.
 ///
 /// Node 1 loses everything that it wrote while node 3 was down, as it would on a disk that ignores
 /// flushes. Nodes 1 and 3 then form a majority and start a second history, and node 2 returns with

@@ -45,6 +45,7 @@ class FaultSequencesIT {
     }
 
     /// nats-io/nats-server#8519: writes never resumed, and the stream was reported as healthy.
+    /// <https://github.com/nats-io/nats-server/issues/8519>
     @Test
     void writesResumeWhenTheLeaderSurvivesARestartOfBothFollowers() {
         var leader = harness.leader();
@@ -53,6 +54,7 @@ class FaultSequencesIT {
     }
 
     /// nats-io/nats-server#7567: replicas diverged and acknowledged records were lost.
+    /// <https://github.com/nats-io/nats-server/issues/7567>
     @Test
     void nodeThatLostPowerFormsAMajorityWithAStaleNodeWithoutLoss() {
         var crashed = harness.leader();
@@ -73,6 +75,7 @@ class FaultSequencesIT {
     }
 
     /// Hoverbear/old-raft-rs#27: a node that could send but not receive disrupted the others.
+    /// <https://github.com/Hoverbear/old-raft-rs/issues/27>
     @Test
     void writesContinueWhileTheControllerCanSendButNotReceive() {
         var controller = harness.controller();

@@ -22,8 +22,7 @@ import java.util.List;
 import java.util.Map;
 
 /// Checks, with real processes, that Weir does not have problems that users have reported for other
-/// brokers and their command-line tools. `docs/internals/field-cases.md` lists these and further
-/// cases.
+/// brokers and their command-line tools.
 @Timeout(180)
 @Tag("commands")
 class FieldCasesIT {

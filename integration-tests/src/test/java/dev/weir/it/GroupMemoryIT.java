@@ -39,6 +39,7 @@ class GroupMemoryIT {
     private static final String FIRST_GROUP = "billing";
     private static final int PARTITIONS = GroupCoordinator.OFFSETS_TOPIC.partitionCount();
 
+    /// An application uses a random group id for each run (Redpanda 23054, kafka_exporter 385).
     @Test
     void rejectsNewGroupsAtLimitAndRestartsWithAcceptedOnes(@TempDir Path directory)
             throws Exception {

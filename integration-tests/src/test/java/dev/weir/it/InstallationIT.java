@@ -12,8 +12,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
 
-/// Runs the installation commands of `docs/guides/deploy.md` verbatim, as the users that the
-/// page specifies.
+/// Runs the installation commands of `docs/guides/deploy.md` verbatim, as the users that the page
+/// specifies.
 ///
 /// The commands run in separate mount and network namespaces. Changes to `/etc`, `/usr/local` and
 /// `/var` go to an in-memory overlay, the loopback interface has the page's first address, and

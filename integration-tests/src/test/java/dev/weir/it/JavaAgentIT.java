@@ -73,6 +73,8 @@ class JavaAgentIT {
         }
     }
 
+    /// Commands in a broker's container fail, because they also open its JMX or agent port
+    /// (wurstmeister/kafka-docker #390, bitnami/charts #23775).
     @ParameterizedTest
     @CsvSource({"JAVA_TOOL_OPTIONS, 3", "WEIR_JVM_OPTS, 1"})
     void agentRunsInTheFirstNodeAndNotInCommands(String variable, String nodes) throws Exception {

@@ -154,7 +154,7 @@ class KafkaToolsIT {
 
     /// Node 2 is stopped halfway, so that a reassignment to it stays unfinished. The tool refuses
     /// to target a node that is down, so `weir` starts those. It also cannot clear the throttle of
-    /// such a node.
+    /// such a node. <https://issues.apache.org/jira/browse/KAFKA-9478>
     @Test
     void reassignToolExecutesReplacesCancelsAndVerifies() throws IOException {
         try (var cluster = ProcessCluster.start(directory.resolve("reassign"), 3)) {

@@ -166,7 +166,8 @@ class MemoryLimitsIT {
         cluster.close();
     }
 
-    /// librdkafka sends up to a million requests without waiting for a response.
+    /// librdkafka sends up to a million requests without waiting for a response. Reported in
+    /// librdkafka's test 0041.
     @Test
     void acceptsMorePipelinedProduceBytesThanTheHeapWhileAFollowerIsPaused() throws IOException {
         int requestsPerProducer = 15;
@@ -222,6 +223,8 @@ class MemoryLimitsIT {
                 .isGreaterThan(Duration.ofMillis(4 * timeoutMs - 100));
     }
 
+    /// Many consumers with a large `fetch.max.bytes` read old records at once (KAFKA-8832, Pulsar
+    /// 5896, Redpanda 10905).
     @ParameterizedTest
     @ValueSource(ints = {LEADER, FORWARDER})
     void servesManyKafkaConsumersOfLargeBatchesAtOnce(int node) throws Exception {
@@ -257,6 +260,7 @@ class MemoryLimitsIT {
         runConcurrently(30, () -> consumeBacklog("group-" + groups.incrementAndGet()));
     }
 
+    /// Fetch responses wait for consumers that do not read (Redpanda 15865).
     @ParameterizedTest
     @ValueSource(ints = {LEADER, FORWARDER})
     void disconnectsKafkaConsumersThatDoNotReadWhenOthersWait(int node) throws Exception {
@@ -270,6 +274,7 @@ class MemoryLimitsIT {
         readBacklogOverKafka(node);
     }
 
+    /// A gRPC server streams to a client that does not read (grpc-java 2379).
     @Test
     void resetsFetchStreamsThatAreNotReadWhenOthersWait() throws Exception {
         for (int i = 0; i < 12; i++) {
@@ -322,6 +327,7 @@ class MemoryLimitsIT {
                 });
     }
 
+    /// Clients make hundreds of concurrent unary calls of 1 MB (grpc-java 11350).
     @Test
     void respondsToHundredsOfConcurrentLargeAppends() throws Exception {
         int partition = createTopic("appends", 1, Map.of());
@@ -361,6 +367,7 @@ class MemoryLimitsIT {
         assertThat(admin.receive(DescribeConfigsResponseData.class).results()).hasSize(2_000);
     }
 
+    /// A small request asks for a response larger than the heap (Redpanda 4804).
     @Test
     void closesConnectionThatRequestsResponseLargerThanHeap() throws IOException {
         var admin = open(LEADER, ApiKeys.DESCRIBE_CONFIGS, 4);

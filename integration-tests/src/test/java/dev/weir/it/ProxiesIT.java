@@ -314,6 +314,8 @@ class ProxiesIT {
         }
     }
 
+    /// Traefik ends a bidirectional stream after 60 s, although it carries messages:
+    /// <https://github.com/traefik/traefik/issues/10652>
     @Test
     @Order(4)
     void workersWithHeartbeatsCommitALongDeliveryOnce() throws InterruptedException {
@@ -342,6 +344,8 @@ class ProxiesIT {
         longWorkers.forEach(RouteClients::close);
     }
 
+    /// Calls of a Python client fail while nginx reloads:
+    /// <https://github.com/grpc/grpc/issues/24069>
     @Test
     @Order(5)
     void streamsStayOpenWhileProxiesReload() throws Throwable {

@@ -63,6 +63,8 @@ class SchemaFailoverIT {
         cluster.close();
     }
 
+    /// Two schemas get one id while the leader is paused or killed:
+    /// <https://github.com/confluentinc/schema-registry/issues/858>
     @Test
     @Timeout(600)
     void idsAreUniqueAndReadableAtEveryNodeThroughKillsAndPauses() {

@@ -117,6 +117,7 @@ class SchemaMemoryIT {
     }
 
     /// A copy for each subject would exceed the heap.
+    /// <https://github.com/confluentinc/schema-registry/issues/631>
     @Test
     void largeSchemaIsHeldOnceForAllItsSubjects() throws IOException {
         var schema =
@@ -134,6 +135,8 @@ class SchemaMemoryIT {
         }
     }
 
+    /// A registry with many subjects of ten small versions runs out of heap, apparently when they
+    /// are listed: <https://github.com/Apicurio/apicurio-registry/issues/888>
     @Test
     void registryThatIsFilledWithSmallVersionsRefusesMoreAndListsThemAll() throws IOException {
         try (var cluster = start(64);
@@ -155,6 +158,7 @@ class SchemaMemoryIT {
     }
 
     /// All parsed versions together would exceed the budget.
+    /// <https://github.com/confluentinc/schema-registry/pull/2614>
     @Test
     void transitiveCheckHoldsOneEarlierVersionAtATime() throws IOException {
         try (var cluster = start(64);

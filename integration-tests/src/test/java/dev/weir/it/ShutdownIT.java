@@ -22,6 +22,7 @@ class ShutdownIT {
 
     @TempDir Path directory;
 
+    /// The last lines before an exit are missing from the log (etcd-io/etcd 4271).
     @Test
     void sigtermToAllNodesUnderWritesLogsNoErrorAndNoStackTrace() {
         try (var cluster = ProcessCluster.start(directory, 3);

@@ -174,6 +174,7 @@ class SlowMachineIT {
                 });
     }
 
+    /// Flushes take seconds on cloud disks, and elections never end (etcd#7970).
     @Test
     void clusterElectsControllerWhileAllDisksAreSlow() {
         withLoad(
@@ -198,6 +199,7 @@ class SlowMachineIT {
                 });
     }
 
+    /// The leader's disk is slow, but its heartbeats continue (etcd#7617).
     @Test
     void controllerAndLeadersLeaveTheOnlySlowDisk() {
         withLoad(

@@ -176,6 +176,8 @@ class StartupIT {
                 .contains("listen.address=0.0.0.0:%d is not a loopback address".formatted(port));
     }
 
+    /// Start-up fails at a late stage, and `Restart=on-failure` relies on the exit code
+    /// (arangodb-helper #111).
     @Test
     void startThatFailsAtRegistrationExitsWithCode78() throws Exception {
         try (var node = DevNodeProcess.start(directory.resolve("dev"))) {

@@ -49,7 +49,7 @@ final class StubReaders {
         this.route = clients.route();
     }
 
-    /// Runs the loop of the README, which knows nothing of heartbeats or keepalive messages.
+    /// Runs the simplest loop, which knows nothing of heartbeats or keepalive messages.
     void consume(String topic, String group, int processingTimeoutMs, Consumer<String> handler) {
         keepOpen(
                 () -> {

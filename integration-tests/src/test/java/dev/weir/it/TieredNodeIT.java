@@ -82,7 +82,8 @@ class TieredNodeIT {
         proxy = new S3FaultProxy(aws.port());
     }
 
-    /// KAFKA-19599 and KAFKA-19425.
+    /// KAFKA-19599 and KAFKA-19425. <https://github.com/apache/kafka/pull/20345>
+    /// <https://github.com/apache/kafka/pull/20007>
     @Test
     void startsWithManyObjectsWhileTheBucketIsDownAndResumesUploads() throws Exception {
         try (var tiered = startNode("tiered", S3Server.ENVIRONMENT);
@@ -112,6 +113,7 @@ class TieredNodeIT {
 
     /// KAFKA-16780. A log without transactions is the worst case, because a search for aborted ones
     /// would reach its end. Each isolation level reads its own partition, so nothing is cached.
+    /// <https://github.com/apache/kafka/pull/17659>
     @Test
     void readCommittedDownloadsTheSameAsReadUncommittedAtTheFirstOfManyObjects() throws Exception {
         try (var cluster = startNode("node", S3Server.ENVIRONMENT);
@@ -129,7 +131,8 @@ class TieredNodeIT {
         }
     }
 
-    /// Redpanda 18097 and 27952.
+    /// Redpanda 18097 and 27952. <https://github.com/redpanda-data/redpanda/pull/18097>
+    /// <https://github.com/redpanda-data/redpanda/pull/27952>
     @Test
     void findsTheDeletionOffsetInsideARemoteBatchAfterAPageIsFilled() throws Exception {
         var partition = new TopicPartition(TOPIC, 0);
@@ -152,6 +155,8 @@ class TieredNodeIT {
     }
 
     /// Aiven 813 and Pulsar 10481.
+    /// <https://github.com/Aiven-Open/tiered-storage-for-apache-kafka/issues/813>
+    /// <https://github.com/apache/pulsar/issues/10481>
     @Test
     void renewsWebIdentityCredentialsAndRevealsNone() throws Exception {
         var tokenFile = Files.writeString(directory.resolve("token"), requireToken(1));

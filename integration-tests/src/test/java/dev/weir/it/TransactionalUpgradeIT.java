@@ -77,6 +77,7 @@ class TransactionalUpgradeIT {
         clients.forEach(client -> client.process().destroyForcibly());
     }
 
+    /// Transactions fail while the brokers are updated one by one (KAFKA-18227).
     @Test
     @Timeout(600)
     void noTransactionFailsDuringARollingUpgrade() throws Exception {

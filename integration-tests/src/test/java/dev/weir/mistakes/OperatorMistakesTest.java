@@ -22,8 +22,9 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /// Runs random sequences of operator mistakes on real nodes. It checks that Weir never destroys the
-/// last copy of a record, and that any data loss is reported. `CONTRIBUTING.md` describes the
-/// mistakes and the checks.
+/// last copy of a record, and that any data loss is reported. `Mistake.Kind` lists the mistakes,
+/// and `MistakeChecker` the checks. No write is left incomplete, Ratis always closes normally, and
+/// the network never fails. `PowerLossIT` and `ChaosIT` cover those faults.
 @Tag("chaos")
 @Isolated
 class OperatorMistakesTest {

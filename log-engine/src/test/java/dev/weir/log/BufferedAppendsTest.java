@@ -80,6 +80,7 @@ class BufferedAppendsTest {
         return disk.status(segment.file()).orElseThrow().sizeBytes() - segment.sizeBytes();
     }
 
+    /// One cache's flush frees the journal's entries for another cache (apache/bookkeeper 3329).
     @ParameterizedTest
     @ValueSource(ints = {2, 140})
     void checkpointFreesNoRecordThatIsStillBuffered(int logCount) {
@@ -92,6 +93,8 @@ class BufferedAppendsTest {
                 .containsOnly((long) RECORDS);
     }
 
+    /// After a partial write of a buffer, later entries are at wrong positions (apache/bookkeeper
+    /// 4855).
     @Test
     void partialWriteOfABufferFailsTheDirectoryAndLosesNothing() {
         var log = startBuffering(1).getFirst();
@@ -111,6 +114,7 @@ class BufferedAppendsTest {
         assertThat(open(reopen(repaired), 0).logEndOffset()).isEqualTo(RECORDS);
     }
 
+    /// A buffer is written only when another record arrives (LigaData/Kamanja 1495).
     @Test
     void idleLogIsWrittenInTheBackground() {
         var log = startBuffering(1).getFirst();
@@ -123,6 +127,7 @@ class BufferedAppendsTest {
                 .isEqualTo(RECORDS);
     }
 
+    /// A read returns the zeros after the last record (apache/kafka 23446).
     @Test
     void readsReturnAllRecordsAndNoZeros() {
         var log = startBuffering(1).getFirst();
@@ -135,6 +140,7 @@ class BufferedAppendsTest {
         slice.release();
     }
 
+    /// A preallocated tail is reported as corruption (scylladb/scylladb 31740).
     @Test
     void zerosAreNoCorruptionAfterAKill() {
         assertThat(zeroBytes(startBuffering(1).getFirst(), 0)).isPositive();
@@ -169,6 +175,7 @@ class BufferedAppendsTest {
         assertThat(separated).containsExactly(moved);
     }
 
+    /// A finished segment keeps its preallocated size (apache/kafka 3525).
     @Test
     void sealedSegmentsHaveNoZeros() {
         var log = startBuffering(1).getFirst();
@@ -180,6 +187,7 @@ class BufferedAppendsTest {
         assertThat(List.of(zeroBytes(log, 0), zeroBytes(log, 1))).containsOnly(0L);
     }
 
+    /// A slow writer causes megabytes of zeros for each record (fluree/db 1821).
     @Test
     void slowWriterGetsFewZeros() {
         var log = startBuffering(1).getFirst();

@@ -18,6 +18,8 @@ class ColdReadTest {
     private final PartitionLog log =
             LogFixture.log(LogFixture.formatted(disk, Path.of("/data")).open());
 
+    /// A consumer reads records that have left the page cache, and blocks a network thread
+    /// (KAFKA-7504).
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void onlyAThreadThatMayBlockReadsAnEvictedPage(boolean isSealed) {

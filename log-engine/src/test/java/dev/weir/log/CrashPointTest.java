@@ -65,6 +65,8 @@ class CrashPointTest {
                 operations, cases, secondCrashes);
     }
 
+    /// Deleted data reappears after a replay (influxdata/influxdb 14232). Reported in
+    /// cockroachdb/pebble 580. Reported in apache/bookkeeper 4844.
     @Test
     @Tag("long")
     void recoversJournaledRecordsAfterPowerLossAtEveryOperation() {

@@ -166,6 +166,7 @@ class JournalTest {
                 .isEqualTo(LogFixture.batches(log, 0, 1 << 20));
     }
 
+    /// An oversized entry is dropped at replay (scylladb/scylladb 31720).
     @Test
     void largeAppendFlushesTheLogsOwnFilesButNewEpochDoesNot() {
         startWithFrames(1);
@@ -265,6 +266,8 @@ class JournalTest {
                 .containsExactly(batch);
     }
 
+    /// A batch cache serves stale records after their segment has changed (redpanda-data/redpanda
+    /// 26732).
     @Test
     void cachedAppendsAreNotServedAfterATruncation() {
         startWithFrames(3);
@@ -304,6 +307,7 @@ class JournalTest {
         assertThat(open(recovered, 0).logEndOffset()).isEqualTo(3);
     }
 
+    /// Corruption silently truncates the log (cockroachdb/pebble 453).
     @Test
     void invalidFrameBeforeTheLastIsReportedAsALoss() {
         startWithFrames(3);
@@ -409,6 +413,7 @@ class JournalTest {
                 .isEqualTo(endOffset);
     }
 
+    /// A kill leaves an empty write-ahead log, and the next start fails (rabbitmq/ra 613).
     @Test
     void emptyJournalFileIsReportedAsALoss() {
         startWithFrames(3);
@@ -420,6 +425,7 @@ class JournalTest {
         assertThat(reopen(crashed).isUnverified()).isTrue();
     }
 
+    /// A replay needs more disk space than is free (grafana/tempo 668).
     @Test
     void replayMayUseTheReservedSpaceButLaterAppendsMayNot() {
         startWithFrames(3);
@@ -437,6 +443,8 @@ class JournalTest {
                 .isInstanceOf(LogException.DiskFullException.class);
     }
 
+    /// A replay runs out of file descriptors (influxdata/influxdb 621). Reported in Log2n-io/Typhon
+    /// 715.
     @Test
     void replayRestoresMoreSegmentsThanItMayHaveOpen() {
         start(CONFIG.withMaxOpenFiles(1_000), 150);
@@ -452,6 +460,8 @@ class JournalTest {
                 .containsOnly(2L);
     }
 
+    /// A clean shutdown deletes the log although the flush of the data has failed
+    /// (ArcadeData/arcadedb 4934).
     @Test
     void shutdownKeepsTheJournalIfASegmentCannotBeFlushed() {
         startWithFrames(3);
@@ -517,6 +527,7 @@ class JournalTest {
         assertThat(reopen(withoutSidecar).isUnverified()).isFalse();
     }
 
+    /// A rarely written column family keeps the log from shrinking (facebook/rocksdb 3145).
     @Test
     void idleLogDoesNotKeepTheJournalFull() {
         start(CONFIG, 2);

@@ -95,6 +95,7 @@ class LogCompactionTest {
         assertThat(table.compact(5_000)).isEqualTo(-1);
     }
 
+    /// A segment has more keys than the cleaner's map holds, and compaction stops (KAFKA-3894).
     @Test
     void batchWithMoreKeysThanTheMapHoldsIsCompactedAcrossRestarts() {
         var builder = new RecordBatchBuilder(Compression.NONE, 1 << 20);
@@ -119,6 +120,7 @@ class LogCompactionTest {
         assertThat(CompactedLogFixture.records(table.log)).isEqualTo(expected);
     }
 
+    /// A timestamp in the future keeps a topic from being compacted (redpanda-data/redpanda 31442).
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void futureTimestampDelaysCompactionOnlyByTheMinLag(boolean isStillWritten) {

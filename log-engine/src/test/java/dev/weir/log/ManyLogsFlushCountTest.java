@@ -106,6 +106,7 @@ class ManyLogsFlushCountTest {
         assertThat(open(after, LOGS)).allMatch(log -> log.logEndOffset() == 2);
     }
 
+    /// The same flush delays the first append of a leader epoch (KAFKA-15046).
     @Test
     void newEpochInJournalSurvivesPowerLossAtEveryStep() {
         appendAsGroup(1);
@@ -287,6 +288,7 @@ class ManyLogsFlushCountTest {
         assertThat(logs).allMatch(log -> log.logEndOffset() == 2);
     }
 
+    /// Deleting thousands of partitions rewrites the checkpoint file for each (KAFKA-10002).
     @Test
     void announcedDeletionsShareOneCheckpointWrite() {
         appendAsGroup(1);

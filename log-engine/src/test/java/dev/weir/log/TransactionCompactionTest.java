@@ -64,6 +64,8 @@ class TransactionCompactionTest {
         assertThat(leader.committed()).isEqualTo(expected);
     }
 
+    /// A compaction pass ends early, and the aborted records in the rest of its segment become
+    /// visible (KAFKA-13727).
     @Test
     void passThatEndsEarlyKeepsTheAbortedTransactionsOfTheRest() {
         var small = new TransactionalReplica(TransactionalReplica.CONFIG, 256);
@@ -82,6 +84,8 @@ class TransactionCompactionTest {
         assertThat(small.committed()).isEqualTo(expected);
     }
 
+    /// A compacted changelog gets many small transactions, and their markers pile up and slow down
+    /// a replica that catches up (KAFKA-10702).
     @Test
     void changelogOfManyTransactionsShrinksToItsKeysAndLastMarker() {
         int transactions = 600;
@@ -114,6 +118,8 @@ class TransactionCompactionTest {
         assertThat(follower.committed()).containsExactly(first);
     }
 
+    /// Compaction removes an abort marker in favor of a later one, and a replica then takes the
+    /// aborted records as committed (redpanda-data/redpanda 15672).
     @Test
     void followerThatMissedARemovedMarkerStillLearnsTheOutcome() {
         var follower = new TransactionalReplica();

@@ -84,6 +84,8 @@ class TransactionalLogTest {
         assertThat(replica.aborted()).containsExactly(new AbortedTransaction(1, 0, 1));
     }
 
+    /// A fetch from a later segment misses some of the aborted transactions in its range, and
+    /// delivers their records (AutoMQ/automq 754).
     @Test
     void abortedTransactionsAreFoundFromEverySegmentThatTheySpan() {
         replica.write(1, 0, 0, "a");
@@ -146,6 +148,8 @@ class TransactionalLogTest {
         assertThat(replica.committed()).containsExactly(0L, 1L);
     }
 
+    /// A truncation leaves the first unstable offset pointing at records that no longer exist
+    /// (KAFKA-12153).
     @Test
     void truncationOfAFirstBatchClosesItsTransaction() {
         replica.write(1, 0, 0, "a");

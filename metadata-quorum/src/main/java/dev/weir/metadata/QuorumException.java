@@ -88,8 +88,8 @@ public abstract sealed class QuorumException extends MetadataException {
             super(
                     "the metadata quorum was recovered without this voter, so the metadata in "
                             + directory
-                            + " is obsolete: to add this node again, see 'A former voter returns'"
-                            + " in docs/guides/disaster-recovery.md");
+                            + " is obsolete: to add this node again, see"
+                            + " docs/guides/recovery.md#a-former-voter-returns");
         }
     }
 
@@ -105,8 +105,8 @@ public abstract sealed class QuorumException extends MetadataException {
                             + " in "
                             + marker
                             + " have applied. Put the newer metadata back, or run 'weir"
-                            + " recover-quorum --after-rollback'; see 'The metadata does not"
-                            + " continue a node's timeline' in docs/guides/runbook.md");
+                            + " recover-quorum --after-rollback'; see"
+                            + " docs/guides/recovery.md#the-metadata-does-not-continue-a-nodes-timeline");
         }
     }
 

@@ -51,6 +51,7 @@ class BoundedRegexTest {
         assertThat(rejection(expression)).contains("too complex");
     }
 
+    /// A pattern of 10,000 alternatives overflows RE2/J's stack (google/re2j 77).
     @Test
     void rejectsLongAndDeeplyNestedPatterns() {
         assertThat(rejection(".*abcd$|".repeat(10_000))).contains("80000 characters");
@@ -78,6 +79,8 @@ class BoundedRegexTest {
         assertThat(rejection(expression)).contains("not a valid RE2 expression");
     }
 
+    /// A limit on nested repetition rejects the harmless `(?:a (?:b{0,99}|c{0,9})){0,5}`
+    /// (eaftan/safere 135).
     @Test
     void acceptsOrdinaryPatterns() {
         var topics =

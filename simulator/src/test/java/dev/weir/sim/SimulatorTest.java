@@ -22,6 +22,8 @@ class SimulatorTest {
 
     private static final int THREADS = Runtime.getRuntime().availableProcessors();
 
+    /// A reassignment completes with fewer in-sync replicas than the minimum:
+    /// <https://github.com/apache/kafka/pull/14604>
     @Test
     @Timeout(value = 1, unit = TimeUnit.HOURS)
     void clusterInvariantsHoldInEverySeed() {
@@ -64,6 +66,8 @@ class SimulatorTest {
         assertInvariantsHold(SimulationScenario.VOTERS, 100);
     }
 
+    /// A new leader serves readers before the log that it inherited is replicated, and they see
+    /// aborted records (redpanda-data/redpanda 5090). Reported in redpanda-data/redpanda 7143.
     @Test
     @Timeout(value = 1, unit = TimeUnit.HOURS)
     void transactionInvariantsHoldInEverySeed() {

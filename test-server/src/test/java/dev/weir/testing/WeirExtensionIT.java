@@ -43,6 +43,8 @@ class WeirExtensionIT {
         assertThat(PER_TEST).noneMatch(ClientChecks::isListening);
     }
 
+    /// `initTransactions` times out on a single broker (testcontainers/testcontainers-java 1816,
+    /// spring-projects/spring-kafka 3557).
     @Test
     void servesTransactionsOnOneNode(WeirTestServer server) {
         ClientChecks.assertServesTransactions(server.bootstrapServers(), "created-on-first-use");

@@ -292,8 +292,8 @@ public final class ClusterInitCommand implements Callable<Integer> {
         }
         return "Copy each node's tls directory to its host, and follow "
                 + (hosts.added.isEmpty()
-                        ? "docs/guides/static-configuration.md for a new cluster, or"
-                                + " docs/guides/securing-a-running-cluster.md"
-                        : "'Add a node' in docs/guides/scaling.md");
+                        ? "docs/guides/containers.md for a new cluster, or"
+                                + " docs/guides/security.md#secure-a-running-cluster"
+                        : "docs/guides/operations.md#add-a-node");
     }
 }

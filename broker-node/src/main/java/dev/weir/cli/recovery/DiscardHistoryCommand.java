@@ -33,10 +33,10 @@ import java.util.concurrent.Callable;
         description = {
             "Quarantines a stopped node's metadata log and replicas, so that it copies both from"
                     + " the other nodes. Use it when the cluster's metadata logs have diverged.",
-            "Run it on every node whose history is to be discarded; see 'Metadata logs have"
-                + " diverged' in docs/guides/runbook.md. The files are moved to a subdirectory"
-                + " discarded-TIME of each directory, and nothing is deleted. Records that no other"
-                + " node has are no longer served.",
+            "Run it on every node whose history is to be discarded; see"
+                + " docs/guides/recovery.md#metadata-has-diverged. The files are moved to a"
+                + " subdirectory discarded-TIME of each directory, and nothing is deleted. Records"
+                + " that no other node has are no longer served.",
             "At least one voter must keep its history. Otherwise the cluster does not start until"
                     + " the files of one voter are moved back.",
             "Without --execute it only shows what it would move."

@@ -126,13 +126,13 @@ final class QuorumRecoveryPreview {
             out.println(
                     "These reassignments may have completed. Queued ones are cancelled. The other"
                         + " partitions stay offline until all their replicas are running, or you"
-                        + " elect a leader; see docs/guides/disaster-recovery.md.");
+                        + " elect a leader; see docs/guides/recovery.md.");
         }
         if (plan.isAfterRollback()) {
             out.println(
                     "This metadata was rolled back, so these numbers may be outdated. A partition"
                         + " with several replicas stays offline until all of them are running, or"
-                        + " you elect a leader; see docs/guides/runbook.md.");
+                        + " you elect a leader; see docs/guides/recovery.md#offline-partitions.");
         }
         out.println();
         out.println("May be lost:");

@@ -47,7 +47,7 @@ import java.util.stream.Stream;
                     + " good.",
             "Metadata changes and records that only the lost nodes had are lost. If those nodes can"
                     + " be started again, start them instead. Run this on one node only; see"
-                    + " docs/guides/disaster-recovery.md.",
+                    + " docs/guides/recovery.md.",
             "Without --execute it only shows how recent this node's metadata is and what may be"
                     + " lost. The replaced files are kept in a subdirectory before-recovery-TIME of"
                     + " the metadata directory. If the command is interrupted, run it again."
@@ -253,7 +253,7 @@ public final class RecoverQuorumCommand implements Callable<Integer> {
                     voter.nodeId());
         }
         out.println();
-        out.println("After the recovery (see docs/guides/disaster-recovery.md):");
+        out.println("After the recovery (see docs/guides/recovery.md):");
         out.println(
                 "  1. Start this node, and restart the surviving brokers that were not voters.");
         out.println(

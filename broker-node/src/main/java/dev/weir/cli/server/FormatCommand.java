@@ -30,7 +30,7 @@ import java.util.concurrent.Callable;
             "Writes a node's identity (cluster, node and directory ids) into its empty directories."
                     + " Run it once, before the node's first start.",
             "A node formats itself only if cluster.initial.nodes is set; see"
-                    + " docs/guides/static-configuration.md.",
+                    + " docs/guides/containers.md.",
             "Prints the cluster id and the node's entry for quorum.voters. Format all voters first,"
                 + " then add all entries to every node's configuration file, then start the nodes."
                 + " A node with cluster.bootstrap starts as an observer and has no entry."
@@ -143,7 +143,7 @@ public final class FormatCommand implements Callable<Integer> {
                             "warning: this node holds the records of %d partition(s), but its"
                                 + " metadata is now empty. They are served only if it joins a"
                                 + " quorum that still has the cluster's metadata. Otherwise they"
-                                + " are kept as orphaned partitions; see docs/guides/runbook.md%n",
+                                + " are kept as orphaned partitions; see docs/guides/recovery.md%n",
                             partitions);
         }
     }

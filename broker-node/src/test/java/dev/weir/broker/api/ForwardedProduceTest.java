@@ -285,6 +285,8 @@ class ForwardedProduceTest {
         assertThat(one.next().value()).isEqualTo("v1");
     }
 
+    /// The leader changes while a batch is in flight, and the next batch reaches the new leader
+    /// before the first is retried (aio-libs/aiokafka 228).
     @Test
     void preservesOrderAcrossRejectionAndLeaderChange() {
         sendSequenced(0).isCompleted();

@@ -17,6 +17,8 @@ class SessionCookieTest {
         return cookie.set(new Headers(), id).replaceFirst(";.*", "");
     }
 
+    /// Two consoles on one host overwrite each other's session cookie, because cookies ignore ports
+    /// (OctoPrint/OctoPrint 1479).
     @Test
     void nodesAndClustersOnOneHostReadOnlyTheirOwnCookie() {
         var first = new SessionCookie(CLUSTER, 1, true);

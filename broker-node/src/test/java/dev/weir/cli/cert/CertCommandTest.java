@@ -162,7 +162,7 @@ class CertCommandTest {
         weir("cluster", "init", "--hosts", "7=127.0.0.1", "--out", root, "--certificates-only");
         assertThat(root.resolve("node-7/weir.properties")).doesNotExist();
         assertThat(weir("cluster", "init", "--add-host", "127.0.0.2", "--out", root))
-                .contains("docs/guides/scaling.md");
+                .contains("docs/guides/operations.md");
         assertThat(weir("cert", "rotate-ca", "switch", "--dir", root))
                 .contains("run 'weir cert rotate-ca prepare' first");
         var original = material("admin");

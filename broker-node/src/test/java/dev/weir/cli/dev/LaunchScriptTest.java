@@ -141,6 +141,9 @@ class LaunchScriptTest {
         assertThat(launch("topic")).containsExactly(error);
     }
 
+    /// The host has cgroup v2, but the start script reads only the limit of v1:
+    /// <https://github.com/strimzi/strimzi-kafka-bridge/issues/731>
+    /// <https://github.com/strimzi/strimzi-kafka-operator/issues/876>
     @ParameterizedTest
     @CsvSource({
         "0::/, memory.max, 536870912, 170m",

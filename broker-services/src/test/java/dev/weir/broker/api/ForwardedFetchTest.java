@@ -421,6 +421,8 @@ class ForwardedFetchTest {
         assertThat(budget.usedBytes()).isZero();
     }
 
+    /// A consumer keeps fetching from its preferred follower after the partition was reassigned
+    /// away from that node: <https://github.com/apache/kafka/pull/12956>
     @Test
     void followerReadWithoutReplicaNamesLeaderInsteadOfBeingForwarded() {
         subscribeWithoutCredit(true);

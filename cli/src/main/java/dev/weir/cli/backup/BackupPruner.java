@@ -37,6 +37,9 @@ import java.util.stream.IntStream;
 /// - The operator names the version with `--discard`.
 ///
 /// Each run needs a new instance. Not thread-safe.
+///
+/// One partition that stays unreadable holds back the offsets of all groups, because any of them
+/// may have written to it.
 final class BackupPruner {
     /// How many former settings of each kind a backup keeps.
     static final int MAX_FORMER_SETTINGS = 10;

@@ -25,7 +25,7 @@ import java.util.List;
         description = {
             "Shows how much of each memory limit the nodes use, and the users and clients that hold"
                 + " the most. The table begins with the largest share, and omits unused limits.",
-            "One user or address can hold up to four fifths of a limit; see docs/guides/memory.md."
+            "One user or address can hold up to four fifths of a limit; see docs/guides/limits.md."
         },
         footer = {"", "Examples:", "  weir cluster usage", "  weir cluster usage --output json"})
 final class UsageCommand extends ClientCommand {

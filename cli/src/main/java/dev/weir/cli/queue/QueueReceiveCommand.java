@@ -35,6 +35,8 @@ import java.util.concurrent.atomic.AtomicLong;
 ///
 /// It holds one record at a time, and stops receiving before it acknowledges the last one, so it
 /// receives no record that it will not print.
+///
+/// A record is accepted once it is written, not when a program behind the pipe has processed it.
 @Command(
         name = "receive",
         description = {

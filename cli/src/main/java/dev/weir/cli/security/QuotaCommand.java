@@ -31,7 +31,7 @@ import java.util.TreeMap;
         mixinStandardHelpOptions = true,
         description =
                 "Limits the throughput, requests and connections of clients on each node; see"
-                        + " docs/guides/quotas.md.",
+                        + " docs/guides/limits.md#quotas.",
         footer = {
             "",
             "Examples:",

@@ -184,6 +184,8 @@ class BackupDirectoryTest {
         assertThat(read()).containsExactly(0L, 2L);
     }
 
+    /// Garbage follows the last record of a backup file:
+    /// <https://github.com/itadventurer/kafka-backup/issues/82>
     @Test
     void interruptedRunLeavesBackupIntactAndItsUnrecordedBytesAreDiscarded() throws IOException {
         var partition = write(0);

@@ -203,7 +203,8 @@ class BucketBackupStorageTest {
                 .hasMessageContaining("does not exist");
     }
 
-    /// restic 3219 and 4374.
+    /// restic 3219 and 4374. <https://github.com/restic/restic/issues/3219>
+    /// <https://github.com/restic/restic/pull/4374>
     @Test
     void lockOfPausedWriterExpiresAndThatWriterChangesNothing() {
         run();

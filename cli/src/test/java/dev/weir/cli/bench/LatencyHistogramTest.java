@@ -31,6 +31,7 @@ class LatencyHistogramTest {
         assertThat(histogram.maxMs()).isEqualTo(durations[durations.length - 1] / 1e6);
     }
 
+    /// Recording a negative duration throws an exception (HdrHistogram/HdrHistogram.NET 72).
     @Test
     void recordsFullRangeOfLong() {
         var histogram = new LatencyHistogram();

@@ -38,6 +38,8 @@ class UpgradeStatusTest {
         return UpgradeCommand.describe(new UpgradeStatus(level, List.of(nodes), NEW).nextStep());
     }
 
+    /// A restart leaves exactly the minimum number of in-sync replicas:
+    /// <https://github.com/strimzi/strimzi-kafka-operator/issues/13031>
     @Test
     void allowsRestartThatLeavesTheMinimumAndNamesWhatAnotherFailureWouldStop() {
         var old = serving(2, "aaa", 2, true, "writes to up to 412 partitions");

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 /// Tests the assignor names that `weir group` prints.
 class AssignorNameTest {
 
+    /// A response has an enum value that the client does not know (unitycatalog/unitycatalog 1177).
     @Test
     void assignorOfNewerNodeIsShownAsUnknown() {
         assertThat(GroupCommand.assignorName(Assignor.UNRECOGNIZED)).isEqualTo("unknown");

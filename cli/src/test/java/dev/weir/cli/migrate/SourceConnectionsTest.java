@@ -237,6 +237,7 @@ class SourceConnectionsTest {
         }
     }
 
+    /// A SCRAM password contains a comma (kafka-ui #2116).
     @Test
     void logsInWithScramPasswordThatNeedsEscaping() throws Exception {
         try (var broker = scramBroker("a\"b,c=d;e")) {
@@ -252,6 +253,8 @@ class SourceConnectionsTest {
         }
     }
 
+    /// A password in `sasl.jaas.config` has an unescaped quote, and Kafka's error message shows the
+    /// rest of it (kafka-gitops #43).
     @Test
     void malformedSettingsDoNotRevealPassword() {
         var unused = new HostPort("127.0.0.1", 1);
@@ -346,6 +349,8 @@ class SourceConnectionsTest {
         }
     }
 
+    /// `weir migrate` connects to a TLS port without `security.protocol`, and Kafka's client would
+    /// run out of memory (FusionAuth #2483).
     @Test
     void plaintextAtTlsPortFailsWithoutAllocatingTheAlertAsResponse() {
         var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();

@@ -10,6 +10,7 @@ import java.util.List;
 /// Tests the JSON text that [JsonBuilder] produces.
 class JsonBuilderTest {
 
+    /// NaN is written as invalid JSON (google/gson 1203).
     @Test
     void writesOneLineInFieldOrder() {
         var json =
@@ -28,6 +29,7 @@ class JsonBuilderTest {
                             + "\"none\":null,\"large\":123456789}");
     }
 
+    /// An unpaired surrogate becomes `?` in JSON output (google/gson 3121).
     @Test
     void escapesUnsafeCharactersInNamesAndValues() {
         var text = "\b\f\\b\u009b\u202e\u2028\ud800<é";

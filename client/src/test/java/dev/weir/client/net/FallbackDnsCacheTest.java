@@ -46,6 +46,7 @@ class FallbackDnsCacheTest {
         assertThat(cache.resolve("a")).isEqualTo(ip("10.0.0.1"));
     }
 
+    /// A failed lookup or an outdated address is cached forever (dpkp/kafka-python 1312, 810).
     @Test
     void changedAddressIsPickedUpAfterAnOutage() throws Exception {
         cache.resolve("a");
@@ -66,6 +67,8 @@ class FallbackDnsCacheTest {
         assertThat(cache.resolve("b")).isEqualTo(ip("10.0.0.2"));
     }
 
+    /// The DNS server does not respond, and each lookup blocks the network thread for 10 s
+    /// (camunda/camunda 13722).
     @Test
     void silentNameServiceBlocksNoCallerAndItsLateResponseIsUsed() throws Exception {
         var addresses = new FallbackDnsCache(this::lookUp, FallbackDnsCache.FRESH_WAIT);

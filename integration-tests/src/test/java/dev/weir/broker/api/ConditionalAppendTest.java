@@ -137,6 +137,9 @@ class ConditionalAppendTest {
         return ClientException.Rejected.of(StatusProto.fromThrowable(error));
     }
 
+    /// Other keys are written in between, and users take the condition for a count per key:
+    /// <https://github.com/nats-io/nats-server/issues/3716>
+    /// <https://github.com/nats-io/nats-server/issues/7361>
     @Test
     void onlyTheSameKeyConflicts() {
         try (var producer =
@@ -157,6 +160,7 @@ class ConditionalAppendTest {
         assertThat(append(keyUnchangedSince(2), "alice")).isEqualTo(5);
     }
 
+    /// An expected sequence of 0 is ignored: <https://github.com/nats-io/nats-server/pull/3038>
     @Test
     void offsetZeroIsCheckedThroughEveryNode() {
         cluster.createTopic(topic, 1, ENABLED);

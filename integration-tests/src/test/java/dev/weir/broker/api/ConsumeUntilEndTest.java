@@ -105,6 +105,8 @@ class ConsumeUntilEndTest {
         assertThat(drain(open(start))).containsExactlyInAnyOrder("a", "b");
     }
 
+    /// A bounded read stops at the last stable offset and misses committed records
+    /// (evolution-gaming/kafka-flow 857).
     @Test
     void waitsForOpenTransactionAndEndsBehindMarkers() throws Exception {
         create("markers", 1);
@@ -135,6 +137,8 @@ class ConsumeUntilEndTest {
         assertThat(drain(open(start("deleted").setSkipRemoved(true)))).isEmpty();
     }
 
+    /// A reader's position never reaches the end offset of a compacted topic
+    /// (redpanda-data/redpanda 8698).
     @Test
     void endsWhenCompactionHasRemovedTheLastRecords() throws Exception {
         var configs =
@@ -175,6 +179,7 @@ class ConsumeUntilEndTest {
         assertThat(drain(standby)).containsExactly("a");
     }
 
+    /// A group member that should stop at the end never exits (edenhill/kcat 86).
     @Test
     void membersThatStartDuringWritesAllEndAndShareTheRecords() throws Exception {
         create("shared", 6);

@@ -41,6 +41,8 @@ class DeadLetterOutageTest {
 
     @AutoClose private TestCluster cluster;
 
+    /// The last lock of a record expires while the dead-letter topic is offline:
+    /// <https://github.com/apache/kafka/pull/22080>
     @Test
     void expiredRecordIsReportedAndCopiedAfterRestart(@TempDir Path directory) {
         cluster = TestCluster.ofThree(directory);

@@ -81,6 +81,8 @@ class DeadLettersTest {
         cluster.close();
     }
 
+    /// Error headers accumulate each time a record fails:
+    /// <https://github.com/spring-projects/spring-kafka/pull/1995>
     @Test
     @Tag("long")
     void headersDoNotAccumulateWhenRecordIsRejectedAndResent() {

@@ -118,6 +118,8 @@ class GroupFilterTest {
         stream.end();
     }
 
+    /// Two members of a group use different filters, and neither receives its records:
+    /// <https://github.com/apache/rocketmq/issues/2954>
     @ParameterizedTest
     @ValueSource(strings = {"", "value.n == 2"})
     void memberWithAnotherFilterIsRemovedAndRefused(String applied) {

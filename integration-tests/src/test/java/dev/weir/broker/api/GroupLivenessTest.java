@@ -124,6 +124,8 @@ class GroupLivenessTest {
                                         && group.getPartitions(0).getAcquired() == 0);
     }
 
+    /// Heartbeats stop when a consumer begins to close, so its last commit fails after a slow
+    /// revocation callback: <https://github.com/quixio/quix-streams/issues/637>
     @Test
     void slowMembersCommitOnceAlsoWhileClosing() throws Exception {
         List.of("processed", "result", "java").forEach(GroupLivenessTest::createWithRecord);

@@ -185,6 +185,8 @@ class GrpcAuthenticationTest {
         assertThat(node.metric("weir_authentication_logins_total", "Basic")).isEqualTo(before + 1);
     }
 
+    /// A consumer with a certificate of one hour keeps reading for ever (confluent-kafka-python
+    /// #797).
     @Test
     void streamsEndWhenTheirCertificateOrTokenExpires() throws Exception {
         var validity = Duration.ofSeconds(4);

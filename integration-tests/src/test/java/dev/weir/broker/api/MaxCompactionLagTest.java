@@ -48,6 +48,8 @@ class MaxCompactionLagTest {
         cluster.close();
     }
 
+    /// `max.compaction.lag.ms` should remove old values although nothing more is written
+    /// (KAFKA-20664).
     @Test
     void replacedValueOfIdlePartitionIsRemovedFromEveryReplica() {
         create("idle", Map.of("cleanup.policy", "compact"));

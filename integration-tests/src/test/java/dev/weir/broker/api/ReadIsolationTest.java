@@ -154,6 +154,8 @@ class ReadIsolationTest {
         }
     }
 
+    /// A lookup by timestamp with `read_committed` returns an offset beyond the last stable offset
+    /// (redpanda-data/redpanda 3161).
     @Test
     void timestampLookupEndsAtTheLastStableOffset() throws Exception {
         var partition = createTopic("timed");
@@ -176,6 +178,8 @@ class ReadIsolationTest {
         }
     }
 
+    /// `read_uncommitted` leaves out the records of aborted transactions (redpanda-data/redpanda
+    /// 6630).
     @Test
     void onlyUncommittedReadersGetAbortedRecordsFromAnyNode() throws Exception {
         var partition = writeAbortedAndCommitted("aborted");
@@ -229,6 +233,7 @@ class ReadIsolationTest {
         }
     }
 
+    /// A group's lag stays at 1 behind a transaction (confluentinc/librdkafka 2539).
     @Test
     void consumersCommitPastMarkersAndAbortedRecords() throws Exception {
         var partition = writeAbortedAndCommitted("lag");
@@ -293,6 +298,8 @@ class ReadIsolationTest {
         stream.end();
     }
 
+    /// A long run of aborted records stops a consumer with an error about a record that is too
+    /// large (confluentinc/librdkafka 2993).
     @Test
     void readersPassAbortedTransactionOfSeveralSegmentsEvenIfTheLeaderIsCorrupt() throws Exception {
         var partition = createTopic("large");
@@ -323,7 +330,7 @@ class ReadIsolationTest {
         abortWhileReading(createTopic("paused"), 2, 5);
     }
 
-    /// Needs `kcat`, which reads with librdkafka.
+    /// Needs `kcat`, which reads with librdkafka. Reported in streamnative/kop 1283.
     @Test
     @Tag("clients")
     @Timeout(600)

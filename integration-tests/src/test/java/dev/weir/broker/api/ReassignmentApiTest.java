@@ -48,7 +48,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/// Tests the partition reassignment API by following the steps in `docs/guides/scaling.md`. The
+/// Tests the partition reassignment API by following the steps in `docs/guides/operations.md`. The
 /// cluster grows from three nodes to five and shrinks again. Each test continues with the cluster
 /// that the previous one leaves.
 @Tag("services")
@@ -145,6 +145,8 @@ class ReassignmentApiTest {
         return response.getStage() == DecommissionStage.DECOMMISSION_STAGE_COMPLETE;
     }
 
+    /// A decommission never starts and does not say why:
+    /// <https://github.com/redpanda-data/redpanda/issues/7526>
     @Test
     @Order(1)
     void decommissionIsRefusedIfTooFewNodesWouldRemain() {
@@ -248,6 +250,7 @@ class ReassignmentApiTest {
     }
 
     /// Cruise Control issue 664: a reassignment whose target died hung forever.
+    /// <https://github.com/linkedin/cruise-control/issues/664>
     @Test
     @Order(6)
     void reassignmentToADeadNodeSaysSoAndEndsWithACancelOrAnotherTarget() {
@@ -290,6 +293,7 @@ class ReassignmentApiTest {
     }
 
     /// Strimzi issue 4090: a node was removed while it still had replicas.
+    /// <https://github.com/strimzi/strimzi-kafka-operator/issues/4090>
     @Test
     @Order(7)
     void decommissionOfADeadNodeNamesItsOnlyCopiesAndEndsWhenTheyAreGivenUp() {
@@ -370,7 +374,7 @@ class ReassignmentApiTest {
     }
 
     /// KAFKA-14424: a cancel whose original replicas were offline left the partition without a
-    /// leader.
+    /// leader. <https://issues.apache.org/jira/browse/KAFKA-14424>
     @Test
     @Order(10)
     void cancelIsRefusedIfTheOriginalReplicasAreDead() {

@@ -79,6 +79,8 @@ class ReplicaReassignmentTest {
         cluster.close();
     }
 
+    /// The throttle is removed while other reassignments still run:
+    /// <https://github.com/linkedin/cruise-control/issues/1511>
     @Test
     void twoLeadersTogetherStayWithinTheLimitOfTheReceivingNode() {
         var first = createOn("first", 1);
@@ -100,6 +102,8 @@ class ReplicaReassignmentTest {
         admin.alterConfigs(new ConfigResource.Broker(3), Map.of(), List.of(LIMIT));
     }
 
+    /// A very low throttle has no effect:
+    /// <https://github.com/strimzi/strimzi-kafka-operator/issues/10122>
     @Test
     void kafkaRateHoldsAReassignmentBackUntilItIsRemoved() {
         var partition = createOn("held", 1);
@@ -118,6 +122,8 @@ class ReplicaReassignmentTest {
         await(() -> describe(partition).getReplicasList().equals(List.of(2)));
     }
 
+    /// A throttle cannot be set while a broker is down:
+    /// <https://issues.apache.org/jira/browse/KAFKA-13392>
     @Test
     void nodeThatWasDownCanBeThrottledAndDeletesItsReassignedReplicaAtStartup() {
         var partition = createOn("down", 1, 3);

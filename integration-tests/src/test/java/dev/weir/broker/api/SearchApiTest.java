@@ -243,6 +243,8 @@ class SearchApiTest {
                 .hasMessageContaining("record_filter");
     }
 
+    /// Reading oldest first ignores the requested offset:
+    /// <https://github.com/provectus/kafka-ui/issues/2633>
     @Test
     void oldestFirstStartsAtTheRequestedOffset() {
         var request = search("search-orders", "").setOldestFirst(true);
@@ -263,6 +265,8 @@ class SearchApiTest {
         assertThat(all(search("search-late", "").setSinceMs(nowMs - 1_000))).hasSize(5);
     }
 
+    /// Paging from the newest record leaves out some records:
+    /// <https://github.com/provectus/kafka-ui/issues/1840>
     @Test
     void pagesContainAndCountEveryRecordOnceForRandomBounds() {
         var random = new Random(1);

@@ -100,6 +100,8 @@ class SecurityApiTest {
                 .hasMessageNotContaining(PASSWORD);
     }
 
+    /// A user is created while the cluster does not ask for passwords (redpanda-data/redpanda
+    /// 2419).
     @Test
     void createsUserWithWarningWhileNoCredentialsAreRequired() throws IOException {
         assertThat(security.whoAmI())
@@ -203,6 +205,8 @@ class SecurityApiTest {
                 .isOne();
     }
 
+    /// A filter matches more ACLs than one metadata batch holds, and the deletion fails with an
+    /// unknown error (apache/kafka 19974).
     @Test
     void createsListsAndDeletesMoreAclsThanFitIntoOneBatch() {
         var acls =

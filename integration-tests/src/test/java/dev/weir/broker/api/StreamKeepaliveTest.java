@@ -76,6 +76,8 @@ class StreamKeepaliveTest {
         node.close();
     }
 
+    /// A stream has no event to report for a minute, and nginx ends it with HTTP 504
+    /// (garethgeorge/backrest#394).
     @Test
     void everyStreamSendsRequestedKeepalivesBeforeItsFirstResponse() {
         var headers = new AtomicReference<Metadata>();
@@ -95,6 +97,8 @@ class StreamKeepaliveTest {
         }
     }
 
+    /// Keepalive messages for a load balancer would reach the handlers of older clients
+    /// (hashicorp/waypoint#3621).
     @Test
     void onlyConsumeAndReceiveSendKeepalivesWithoutTheHeader() {
         var opened = new HashMap<String, RecordedStream<?, ?>>();
@@ -213,7 +217,8 @@ class StreamKeepaliveTest {
         }
     }
 
-    /// The client sends no pings, which has the same effect as a proxy that answers them.
+    /// The client sends no pings, which has the same effect as a proxy that answers them. Reported
+    /// in microsoft/etcd3#37.
     @Test
     void javaClientReopensStreamWhoseKeepalivesStop(@TempDir Path directory) {
         // The long session timeout keeps the node from closing the connection first.

@@ -120,6 +120,8 @@ class TransactApiTest {
         awaitCommittedOffsets("piped", 1);
     }
 
+    /// One of several results of a record is rejected, and the others are committed without it
+    /// (astubbs/parallel-consumer 261).
     @Test
     void oneFailedWriteAbortsTheOthersAndTheStreamContinues() {
         createTopics("half", "denied");
@@ -174,6 +176,7 @@ class TransactApiTest {
         assertThat(committedValues("fenced")).containsExactly("new");
     }
 
+    /// A commit returns an error, but its records are delivered (confluentinc/librdkafka 4558).
     @Test
     void repeatedCommitReportsTheOutcomeAndNeverCommitsAPart() {
         createTopics("repeat");

@@ -134,6 +134,7 @@ class ConsoleServerTest {
         assertThat(get("console.css").headers().firstValue("ETag").orElseThrow()).isNotEqualTo(tag);
     }
 
+    /// A URL with `..` or `%2e%2e` reads any file on the class path (Netflix/iep 651).
     @ParameterizedTest
     @ValueSource(
             strings = {"no.js", "../weir.properties", "%2e%2e/x.js", "a/b.js", "console.class"})
@@ -454,6 +455,7 @@ class ConsoleServerTest {
         }
     }
 
+    /// Slow clients occupy all threads of a metrics endpoint (prometheus/client_java 2284).
     @Test
     void slowRequestsDoNotBlockCallsOrScrapes() throws IOException {
         var headers =

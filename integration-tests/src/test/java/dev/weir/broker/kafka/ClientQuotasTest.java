@@ -166,6 +166,8 @@ class ClientQuotasTest {
         }
     }
 
+    /// A consumer whose quota is far below its fetch size only ever gets empty responses
+    /// (apache/kafka 8290).
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
     void kafkaConsumerAchievesRateFarBelowItsFetchSize(int node) throws Throwable {
@@ -228,6 +230,8 @@ class ClientQuotasTest {
         }
     }
 
+    /// A client that has paused for `throttle_time_ms` is delayed again by the broker
+    /// (redpanda-data/redpanda 18218).
     @Test
     void kafkaProducerThatHasWaitedIsNotDelayedAgain() throws Exception {
         var topic = newTopic();
@@ -286,6 +290,8 @@ class ClientQuotasTest {
         }
     }
 
+    /// A producer's requests expire while it is throttled, so it reconnects again and again
+    /// (apache/kafka 15130).
     @Test
     void newProduceStreamWaitsWithoutTimingOutUntilQuotaIsRemoved() throws Exception {
         var topic = newTopic();

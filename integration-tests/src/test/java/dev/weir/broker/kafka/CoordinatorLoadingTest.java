@@ -20,6 +20,8 @@ import java.time.Duration;
 /// Tests requests that reach a group coordinator before it has loaded its groups.
 class CoordinatorLoadingTest {
 
+    /// A consumer with assigned partitions asks a new coordinator for its offsets, and librdkafka
+    /// reports `NOT_COORDINATOR` to the application (librdkafka's test 0061).
     @Test
     void offsetFetchWaitsForANewCoordinator(@TempDir Path directory) {
         try (var node = TestCluster.singleNode(directory);

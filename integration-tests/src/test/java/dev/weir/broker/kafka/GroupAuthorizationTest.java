@@ -181,6 +181,8 @@ class GroupAuthorizationTest {
                 .doesNotContain(new Resource.Topic("secret"));
     }
 
+    /// The first draft of `OffsetDelete` authorized only the group, and so revealed which topics
+    /// exist: <https://github.com/apache/kafka/pull/7276>
     @Test
     void offsetDeleteKeepsOffsetsOfDeniedTopic() throws Exception {
         commitBothTopics("delete");

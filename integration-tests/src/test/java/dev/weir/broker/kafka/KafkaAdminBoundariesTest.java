@@ -175,6 +175,7 @@ class KafkaAdminBoundariesTest {
                 .containsExactly(Errors.INVALID_REQUEST);
     }
 
+    /// A tool reads a new topic's configuration from the CreateTopics response (redpanda #16578).
     @Test
     void createTopicsParsesValuesAndReturnsAllKeys() {
         var result =
@@ -198,6 +199,7 @@ class KafkaAdminBoundariesTest {
                         "remote.log.copy.disable=false");
     }
 
+    /// A boolean topic configuration has a value such as `yes` (redpanda #23682).
     @Test
     void createTopicsRejectsAnInvalidBoolean() {
         assertError(

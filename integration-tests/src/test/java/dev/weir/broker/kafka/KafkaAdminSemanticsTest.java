@@ -153,6 +153,7 @@ class KafkaAdminSemanticsTest {
         }
     }
 
+    /// `APPEND` or `SUBTRACT` is applied to a list that was never set (KAFKA-9644).
     @Test
     void appendAndSubtractChangeAListOfABroker() throws Exception {
         try {
@@ -170,6 +171,7 @@ class KafkaAdminSemanticsTest {
         }
     }
 
+    /// A list has a duplicate: `cleanup.policy=compact,compact` (KAFKA-10227).
     @Test
     void listsKeepTheirOrderDropDuplicatesAndMayBecomeEmpty() throws Exception {
         var topic = topic("lists", Map.of());
@@ -304,6 +306,7 @@ class KafkaAdminSemanticsTest {
                 .containsExactly("3", "1");
     }
 
+    /// A tool compares a topic's overrides with those that it set (Redpanda issue 2225).
     @Test
     void flushMessagesOfOneForcesFsyncOnlyWhileItIsSet() throws Exception {
         var created = topic("flush-created", Map.of("flush.messages", "1"));

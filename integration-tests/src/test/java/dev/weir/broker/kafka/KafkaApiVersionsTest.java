@@ -124,7 +124,8 @@ class KafkaApiVersionsTest {
         assertThat(features.find("share.version").maxVersionLevel()).isEqualTo((short) 2);
     }
 
-    /// Clients fail if they see only some of the versions of KIP-890.
+    /// Clients fail if they see only some of the versions of KIP-890. Reported in twmb/franz-go
+    /// 1017.
     @Test
     void announcesAllVersionsOfTransactionVersion2() {
         var response = versions(cluster.member(1), null, NO_NODE);

@@ -114,6 +114,8 @@ class KafkaAuthenticationTest {
         var _ = node.takeUsers();
     }
 
+    /// A user whose name has letters outside ASCII can be created, but cannot log in with SCRAM
+    /// (redpanda #9567).
     @ParameterizedTest
     @ValueSource(strings = {"SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN"})
     void javaClientLogsInWithSpecialCharacters(String mechanism) throws Exception {
@@ -177,6 +179,7 @@ class KafkaAuthenticationTest {
                 .hasMessageContaining("the token has expired");
     }
 
+    /// A Kafka client without SASL only sees timeouts (librdkafka #4831).
     @Test
     void javaClientsWithoutCredentialsReportAnAuthorizationError() throws Exception {
         var config = node.kafkaConfig(node.noCertificate());
@@ -338,6 +341,8 @@ class KafkaAuthenticationTest {
         }
     }
 
+    /// An old client sends SASL messages without request headers, and never learns when its session
+    /// ends (librdkafka #3293).
     @Test
     void oldClientLogsInWithRawTokens() throws Exception {
         try (var client = raw()) {

@@ -369,6 +369,8 @@ class KafkaGatewayTest {
         }
     }
 
+    /// Behind a gateway, all consumers of a group are listed with the gateway's address (gafka #9,
+    /// streamnative/aop #861).
     @Test
     void describedMembersHaveTheClientsOwnIdAndHost() throws Exception {
         var names = IntStream.range(0, 8).mapToObj(n -> "described-" + n).toList();
@@ -429,6 +431,8 @@ class KafkaGatewayTest {
         assertThat(KafkaClientTestUtils.consume(bootstrap, "unacknowledged", 3, 3)).hasSize(3);
     }
 
+    /// After a leader change, Produce and Fetch errors name a broker behind the proxy, and clients
+    /// connect to it (kafka-proxy #223, shotover-proxy #1665).
     @Test
     void errorsOfLeadersNameNoOtherBroker() throws Exception {
         var partition = new TopicPartition("hinted", 0);

@@ -117,6 +117,7 @@ class KafkaGatewayTransactionsTest {
                 .containsOnly("committed");
     }
 
+    /// A delayed EndTxn of a current client arrives during its next transaction (KAFKA-18957).
     @Test
     void delayedEndTxnOfACurrentClientLeavesTheNextTransactionAlone() {
         var id = "current";

@@ -167,6 +167,7 @@ class KafkaGroupRequestsTest {
                         .errorCode());
     }
 
+    /// A consumer with `group.instance.id` calls `assign()` and commits (KAFKA-14201).
     @ParameterizedTest
     @ValueSource(ints = {2, 3, 4, 5, 6, 7, 8, 9, 10})
     void standaloneConsumerCommitsDespiteItsMemberIdAndInstanceId(int version) {
@@ -181,6 +182,7 @@ class KafkaGroupRequestsTest {
     }
 
     /// kafkajs resets offsets by joining the group and committing -2 (earliest) or -1 (latest).
+    /// Reported in redpanda-data/console 2571.
     @ParameterizedTest
     @ValueSource(ints = {2, 3, 4, 5, 6, 7, 8, 9, 10})
     void negativeOffsetReplacesTheCommittedOne(int version) throws Exception {
@@ -235,6 +237,8 @@ class KafkaGroupRequestsTest {
         assertThat(leave(group, "member")).isEqualTo(Errors.NONE);
     }
 
+    /// Offsets are deleted in a group whose consumers assign partitions themselves (Redpanda
+    /// 26664).
     @Test
     void offsetDeleteReportsUnknownGroupsAndPartitions() throws Exception {
         var group = group("delete");
@@ -357,6 +361,7 @@ class KafkaGroupRequestsTest {
         assertThat(commit(9, commitOf("a\033[2J", 1))).isEqualTo(Errors.INVALID_GROUP_ID);
     }
 
+    /// A group is deleted, and the node restarts (Redpanda 4900).
     @Test
     void emptyGroupsKeepTheirTypeAndDeletedGroupsStayDeletedAcrossARestart() throws Exception {
         join(group("was-consumer"), TOPIC);

@@ -112,7 +112,8 @@ class KafkaGroupsTest {
                 });
     }
 
-    /// Only one of the three nodes is the coordinator. The other two must return an error.
+    /// Only one of the three nodes is the coordinator. The other two must return an error. Reported
+    /// in Redpanda 3205.
     @Test
     void offsetRequestsToAnotherNodeReportNotCoordinator() throws Exception {
         fill("elsewhere", 0, 4);

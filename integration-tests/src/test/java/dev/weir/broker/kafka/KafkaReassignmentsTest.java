@@ -104,6 +104,7 @@ class KafkaReassignmentsTest {
                 .hasCauseInstanceOf(NoReassignmentInProgressException.class);
     }
 
+    /// A plan lists a broker twice: <https://github.com/pinterest/DoctorK/issues/18>
     @Test
     void eachPartitionSucceedsOrFailsIndependently() throws Exception {
         var valid = create("mixed");

@@ -212,6 +212,7 @@ class KafkaRecordBoundariesTest {
         assertError(listOffsets(11, topic, at(-7)).errorCode(), Errors.UNSUPPORTED_VERSION);
     }
 
+    /// A client names a partition twice in ListOffsets (librdkafka #2176).
     @Test
     void listOffsetsRejectsDuplicatesBadEpochsAndInvalidNames() {
         produce(topic, 0, batch());

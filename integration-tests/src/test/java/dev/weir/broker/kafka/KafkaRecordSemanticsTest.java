@@ -83,6 +83,8 @@ class KafkaRecordSemanticsTest {
         assertThat(topic.name()).isNull();
     }
 
+    /// A partition has lost an idempotent producer's state, and the producer sends more
+    /// (aio-libs/aiokafka 510, redpanda-data/redpanda 22670, KAFKA-15591).
     @Test
     void unknownProducerContinuesAtAnySequenceButNotAheadOfARefusedBatch() {
         var topic = "semantics-first-sequence";
@@ -113,6 +115,8 @@ class KafkaRecordSemanticsTest {
         assertThat(all).extracting(InitProducerIdResponseData::producerId).doesNotHaveDuplicates();
     }
 
+    /// The sequence numbers wrap to 0 inside a batch, which is refused and stops its producer
+    /// (redpanda-data/redpanda 27832).
     @Test
     void batchWhoseSequencesWrapIsStoredOnceAndItsProducerContinues() {
         var topic = topic(Map.of());
@@ -127,6 +131,8 @@ class KafkaRecordSemanticsTest {
         assertThat(produce(topic, sequenced(id, 2)).baseOffset()).isEqualTo(4);
     }
 
+    /// An idempotent producer raises its epoch without asking the broker, which mishandles its next
+    /// batches (redpanda-data/redpanda 22687).
     @Test
     void epochThatTheClientRaisesItselfRestartsTheSequencesOfOnePartitionAtATime() {
         var first = topic(Map.of());
@@ -143,6 +149,8 @@ class KafkaRecordSemanticsTest {
         assertThat(produce(second, sequenced(id, 1)).baseOffset()).isEqualTo(1);
     }
 
+    /// A retry after a lost connection is reported as out of order, so the client writes it again
+    /// under a new epoch (redpanda-data/redpanda 3039).
     @Test
     void fiveBatchesThatAreResentOnAnotherConnectionKeepTheirOffsets() {
         var topic = topic(Map.of());
@@ -162,6 +170,8 @@ class KafkaRecordSemanticsTest {
         assertThat(latestOffset(topic)).isEqualTo(5);
     }
 
+    /// Kafka Streams deletes the records that it has consumed, and the partition forgets their
+    /// producer (KAFKA-7190).
     @Test
     void retryOfADeletedBatchIsStillADuplicate() {
         var topic = topic(Map.of());

@@ -182,6 +182,7 @@ class KafkaRecordsTest {
         }
     }
 
+    /// A consumer with `client.rack` resumes at an offset that was deleted (librdkafka #4616).
     @ParameterizedTest
     @ValueSource(longs = {3, 1_000})
     void consumerWithRackResetsOffsetThatIsOutOfRange(long offset) throws Exception {
@@ -203,6 +204,8 @@ class KafkaRecordsTest {
         }
     }
 
+    /// The leader keeps redirecting a consumer to a follower that cannot serve it (KAFKA-14372,
+    /// Redpanda #31580).
     @Test
     void leaderServesConsumerThatReturnsFromPreferredReplicaWithoutProgress() throws Exception {
         var topic = "rack-return";

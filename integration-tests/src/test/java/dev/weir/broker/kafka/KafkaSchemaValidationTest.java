@@ -47,6 +47,9 @@ class KafkaSchemaValidationTest {
 
     @SharedCluster private static TestCluster cluster;
 
+    /// A record with a valid schema id and a truncated payload is stored:
+    /// <https://github.com/redpanda-data/redpanda/issues/3306>
+    /// <https://github.com/redpanda-data/redpanda/issues/11114>
     @Test
     void truncatedPayloadInCompressedBatchIsRejectedAndProducerContinues() throws Exception {
         var topic = "kafka-validated";

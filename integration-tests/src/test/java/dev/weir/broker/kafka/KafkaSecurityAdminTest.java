@@ -110,6 +110,7 @@ class KafkaSecurityAdminTest {
                 AccessControlEntryFilter.ANY);
     }
 
+    /// A rule for an IPv6 host matches only one spelling of the address (apple/cups 1822).
     @Test
     void ipv6HostIsStoredInTheFormOfAClientsAddress() throws Exception {
         var compressed = binding("carol DENY READ GROUP g fec0::1:0:0:1:1");
@@ -119,6 +120,8 @@ class KafkaSecurityAdminTest {
                 .containsExactly(binding("carol DENY READ GROUP g fec0:0:0:1:0:0:1:1"));
     }
 
+    /// Kafka's admin API accepts an ACL with the prefix `*` or the name `company.*.dev`, which
+    /// matches nothing (confluentinc/terraform-provider-confluent 127).
     @Test
     void aclThatCouldNeverMatchFailsAlone() {
         var request =

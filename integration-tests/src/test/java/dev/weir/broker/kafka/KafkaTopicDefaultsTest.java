@@ -75,6 +75,8 @@ class KafkaTopicDefaultsTest {
         assertThat(entry.source()).isEqualTo(ConfigSource.STATIC_BROKER_CONFIG);
     }
 
+    /// An application reads `default.replication.factor` from a one-node cluster and creates a
+    /// topic with it (Materialize issue 6078).
     @Test
     void reportedDefaultReplicationFactorIsTheOneThatNewTopicsGet() throws Exception {
         var created = admin.createTopics(List.of(withDefaults("replicas")));

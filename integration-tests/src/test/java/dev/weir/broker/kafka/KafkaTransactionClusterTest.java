@@ -81,6 +81,7 @@ class KafkaTransactionClusterTest {
         producer.commitTransaction();
     }
 
+    /// The next transaction writes to the same partition right after a commit (KAFKA-18575).
     @Test
     void consecutiveTransactionsWithOffsetsRepeatNoRequest() {
         checkConsecutiveTransactions(50);
@@ -176,6 +177,8 @@ class KafkaTransactionClusterTest {
         }
     }
 
+    /// A sequence gap makes librdkafka 1.6 take a new epoch within a transaction, and commit
+    /// without its earlier records (confluentinc/librdkafka 3575).
     @Test
     void batchBehindARefusedOneIsRefusedAsRetriableToo() throws Exception {
         var topic = newTopic();
@@ -248,6 +251,8 @@ class KafkaTransactionClusterTest {
         cluster.start(nodeId);
     }
 
+    /// An abort meets a coordinator that cannot write, and the client is told to abort again
+    /// (KAFKA-19250).
     @Test
     void abortIsRepeatedUntilTheNextCoordinatorHasDecidedIt() throws Exception {
         var topic = newTopic();

@@ -108,6 +108,7 @@ class KafkaTransactionRequestsTest {
         assertThat(error).isEqualTo(Errors.NONE);
     }
 
+    /// Flink's default transaction timeout of one hour is refused (FLINK-35870).
     @Test
     void timeoutOfOneHourIsAcceptedAndZeroOrAYearIsNot() {
         assertThat(producer.init(5, 0)).isEqualTo(Errors.INVALID_TRANSACTION_TIMEOUT);
@@ -213,6 +214,8 @@ class KafkaTransactionRequestsTest {
         assertThat(committed()).containsExactly("first", "second");
     }
 
+    /// The next transaction fails because AddOffsetsToTxn gets `CONCURRENT_TRANSACTIONS`
+    /// (confluentinc/librdkafka 3003).
     @Test
     void legacyTransactionBeginsRightAfterThePreviousOneWithoutAnError() {
         eventually(() -> ok(producer.addOffsets(0)));
@@ -252,6 +255,7 @@ class KafkaTransactionRequestsTest {
         assertThat(committed()).isEmpty();
     }
 
+    /// That commit uses up the epochs of the producer id (FLINK-40689).
     @Test
     @Tag("transactions")
     @Timeout(600)
@@ -272,6 +276,8 @@ class KafkaTransactionRequestsTest {
         assertThat(committed()).containsExactly("once");
     }
 
+    /// A Flink job commits from a snapshot whose transactional id has expired, and restarts forever
+    /// (FLINK-39072).
     @Test
     void commitOfAnUnknownIdIsFencedAndItsAbortSucceeds() {
         try (var restored = new RawTransactionalProducer(node.node().port(), id + "-unknown")) {
@@ -297,6 +303,8 @@ class KafkaTransactionRequestsTest {
         ok(producer.produce(12, 0, "next"));
     }
 
+    /// A transaction times out, and librdkafka reports that it is fenced (confluentinc/librdkafka
+    /// 3297).
     @Test
     void legacyClientAbortsItsTimedOutTransactionAndContinues() {
         producer.start(SHORT_TIMEOUT_MS);
@@ -333,6 +341,7 @@ class KafkaTransactionRequestsTest {
         assertThat(committed()).containsExactly("value");
     }
 
+    /// Flink finds open transactions with DescribeProducers and ListTransactions (FLINK-40626).
     @Test
     void openTransactionIsFoundThroughItsPartitionAndAbortedByAnOperator() throws Exception {
         var partition = new TopicPartition(id, 0);
@@ -418,6 +427,8 @@ class KafkaTransactionRequestsTest {
         ok(producer.commit(5));
     }
 
+    /// A topic is deleted during a transaction, which then cannot end (redpanda-data/redpanda
+    /// 3544).
     @Test
     void transactionCommitsAfterItsTopicIsDeletedAndTheNextOneOpens() throws Exception {
         ok(producer.addPartition(3));
@@ -433,6 +444,7 @@ class KafkaTransactionRequestsTest {
         assertThat(committed()).containsExactly("next");
     }
 
+    /// After an abort, offsets are one higher than on Kafka (redpanda-data/redpanda 13364).
     @Test
     void abortedTransactionTakesOneOffsetMoreThanItsRecords() throws Exception {
         var partition = new TopicPartition(id, 0);
@@ -449,6 +461,8 @@ class KafkaTransactionRequestsTest {
         assertThat(latest.partitionResult(partition).get().offset()).isEqualTo(3);
     }
 
+    /// A producer cannot continue after a delivery timeout, because the broker gives it no new
+    /// epoch (redpanda-data/redpanda 5362).
     @Test
     void repeatedRequestForANewEpochGetsTheSameOneAndRestartsTheSequences() {
         ok(producer.addPartition(3));
@@ -469,6 +483,7 @@ class KafkaTransactionRequestsTest {
         assertThat(committed()).containsExactly("next");
     }
 
+    /// A legacy client's batch is appended after its transaction has ended (KAFKA-14884).
     @Test
     void legacyBatchThatArrivesAfterItsAbortMarkerOpensNoTransaction() {
         ok(producer.addPartition(3));
@@ -485,6 +500,8 @@ class KafkaTransactionRequestsTest {
         assertThat(committed()).containsExactly("next");
     }
 
+    /// One of several offsets is refused for the size of its metadata, but stays pending
+    /// (KAFKA-16371).
     @Test
     void offsetWithTooMuchMetadataDoesNotStayPending() throws Exception {
         admin.createPartitions(Map.of(id, NewPartitions.increaseTo(2))).all().get();
@@ -500,6 +517,8 @@ class KafkaTransactionRequestsTest {
         assertThat(stableOffset(1)).isEqualTo(3);
     }
 
+    /// An application takes a new transactional id at each start, and its group's offsets stay
+    /// unstable (redpanda-data/redpanda 6423).
     @Test
     void offsetOfAnAbandonedIdGivesWayToTheCommittedOneAfterTheTimeout() throws Exception {
         setOffset(0, 3);

@@ -65,6 +65,8 @@ class KafkaTransactionalProducerTest {
         producer.commitTransaction();
     }
 
+    /// A transaction ends without a record, or after one that was too large (KAFKA-18401,
+    /// KAFKA-18464).
     @Test
     void producerContinuesAfterEmptyTransactionsAndARecordThatIsTooLarge() throws Exception {
         try (var producer = producer("empty", TIMEOUT_MS)) {
@@ -88,6 +90,7 @@ class KafkaTransactionalProducerTest {
                 .containsExactly("after 3000", "after 2000000", "last");
     }
 
+    /// A producer is idle until its transactional id expires (redpanda-data/redpanda 15766).
     @Test
     void producersOfExpiredIdsContinueAfterOneAbort() throws Exception {
         admin.createTopics(List.of(new NewTopic("legacy", 1, (short) 1))).all().get();

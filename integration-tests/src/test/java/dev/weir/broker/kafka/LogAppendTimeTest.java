@@ -57,6 +57,8 @@ class LogAppendTimeTest {
         cluster.close();
     }
 
+    /// A producer expects the append time of a `LogAppendTime` topic in the response, and
+    /// `offsetsForTimes` to use it (Redpanda #29189, #27674).
     @ParameterizedTest
     @ValueSource(strings = {"none", "zstd"})
     void producerConsumerAndTimeLookupSeeTheLeadersTime(String codec) throws Exception {

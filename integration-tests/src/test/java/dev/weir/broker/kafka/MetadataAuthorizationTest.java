@@ -111,6 +111,8 @@ class MetadataAuthorizationTest {
         node.close();
     }
 
+    /// An unauthorized client gets a different error for a topic that does not exist, and so can
+    /// probe for names (apache/kafka 19632).
     @Test
     void kafkaAnswersAreTheSameWhetherOrNotHiddenTopicExists() {
         var id = create(SECRET).topics().find(SECRET).topicId();
@@ -226,6 +228,8 @@ class MetadataAuthorizationTest {
         return answers.stream().map(Object::toString).toList();
     }
 
+    /// Describing one's own topics fails, because the tool also calls an API that needs a
+    /// permission on the cluster (apache/kafka 8947).
     @Test
     void clientListsAndUsesItsTopicsWithoutPermissionToDescribeCluster() throws Exception {
         isDenied = new Authorizer.Action(Operation.DESCRIBE, new Resource.Cluster())::equals;

@@ -32,6 +32,8 @@ class ProducerIdAuthorizationTest {
 
     private final Set<Resource> writable = ConcurrentHashMap.newKeySet();
 
+    /// A producer may write to one topic but not to the cluster, and a client upgrade enables
+    /// idempotence (redpanda-data/redpanda 3366, banzaicloud/koperator 365).
     @Test
     void producerIdRequiresIdempotentWriteOnClusterOrWriteOnAnyTopic(@TempDir Path directory) {
         Authorizer authorizer =

@@ -62,6 +62,7 @@ class ReauthenticationTest {
         cluster.close();
     }
 
+    /// The second `SaslHandshake` on a connection is refused (nisshi #665).
     @Test
     @Timeout(value = 1, unit = TimeUnit.HOURS)
     void producerLogsInAgainOnTheSameConnectionsWithoutLosingOrDuplicatingRecords()
@@ -97,6 +98,7 @@ class ReauthenticationTest {
         assertThat(cluster.takeUsers()).as("the users at all nodes").containsExactly("alice");
     }
 
+    /// A client stays connected although it never re-authenticates (KAFKA-13848, KAFKA-9241).
     @Test
     void sessionEndsWithoutALoginUnlessAQuotaHoldsBackItsRequests() throws Exception {
         cluster.createTopic("throttled", 1);

@@ -84,7 +84,8 @@ class ReplacedLeaderTest {
     }
 
     /// Node 2 can send nothing to node 1, which still reaches node 2. As after a pause, no broken
-    /// replication session tells node 2 that it has been replaced.
+    /// replication session tells node 2 that it has been replaced. Reported in kafkajs #1119,
+    /// ruby-kafka #933.
     @Test
     void doesNotReportOffsetOfSuccessorAsOutOfRange() throws Exception {
         createTopic(1, List.of(2, 1));

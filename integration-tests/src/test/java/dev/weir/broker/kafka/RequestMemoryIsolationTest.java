@@ -119,6 +119,8 @@ class RequestMemoryIsolationTest {
                 .contains(owner);
     }
 
+    /// Many clients start large requests at once, which are charged as they arrive (ScyllaDB
+    /// 23434).
     @Test
     void concurrentRequestsLargerThanTheBudgetAllComplete() {
         int sizeBytes = Math.clamp(usage("produce-requests").limitBytes() + 1, 1, 30 << 20);

@@ -159,7 +159,7 @@ class TransactionalOffsetsClusterTest {
     }
 
     /// An eager consumer resumes at the committed offsets, and would repeat the records of the
-    /// transaction. A cooperative consumer keeps its position.
+    /// transaction. A cooperative consumer keeps its position. Reported in kafka-flow 938.
     @ParameterizedTest
     @CsvSource({"RangeAssignor, -1", "StickyAssignor, -1", "CooperativeStickyAssignor, 5"})
     void onlyACooperativeConsumerCommitsWithItsPreviousGeneration(String assignor, long expected) {
@@ -184,6 +184,7 @@ class TransactionalOffsetsClusterTest {
     }
 
     /// Kafka Streams restarts the task after exactly these exceptions, and stops after others.
+    /// Reported in KAFKA-19690, KAFKA-20785.
     @ParameterizedTest
     @ValueSource(strings = {"record", "offsets", "commit"})
     void applicationThatStallsBeyondItsTimeoutIsFencedAndRepeatsTheWork(String nextStep) {
@@ -217,6 +218,8 @@ class TransactionalOffsetsClusterTest {
         assertThat(stableOffset(GATEWAY, group)).isEqualTo(5);
     }
 
+    /// A client sends a transaction's offsets without a member, and is refused because the group
+    /// has members (KAFKA-18060, aiokafka 844).
     @Test
     void legacyClientWithoutAMemberCommitsWhileTheGroupHasMembers() {
         var group = "legacy";

@@ -87,6 +87,8 @@ class RestApiTest {
                 .contains("\"is_compatible\":false", "version 1");
     }
 
+    /// A subject with `%2f` in its name is not found:
+    /// <https://github.com/confluentinc/schema-registry/issues/1446>
     @Test
     void subjectCanContainEncodedSlashes() throws IOException {
         int id = client.register("rest%2fprotobuf%2Fa+b.proto", STRING).id();
@@ -97,6 +99,8 @@ class RestApiTest {
         assertThat(found.json().get("subject").getAsString()).isEqualTo("rest/protobuf/a+b.proto");
     }
 
+    /// An Avro schema that only adds a default is taken for the old one:
+    /// <https://github.com/salsify/avro-schema-registry/issues/38>
     @Test
     void addedDefaultGetsANewIdAndPrimitiveIsReadInItsShortForm() throws IOException {
         int id = client.register("rest-default", avro("D", "{'name':'a','type':'int'}")).id();
@@ -107,6 +111,8 @@ class RestApiTest {
         assertThat(client.get("/schemas/ids/" + primitive).schema()).isEqualTo("\"string\"");
     }
 
+    /// A subject without its own level gets the wrong response from `/config`:
+    /// <https://github.com/redpanda-data/redpanda/issues/12654>
     @Test
     void unsetConfigIsNotFoundUnlessTheGlobalOneIsRequested() throws IOException {
         client.get("/config/rest-config").assertError(40408);
@@ -267,6 +273,8 @@ class RestApiTest {
                 .isEqualTo("[\"rest-page-1\"]");
     }
 
+    /// Protobuf text with a `map` and a `Struct` is not found by generated code:
+    /// <https://github.com/confluentinc/schema-registry/issues/3279>
     @Test
     @Tag("long")
     void protobufTextIsFoundByTheDescriptorOfGeneratedCode() throws IOException {
@@ -301,6 +309,8 @@ class RestApiTest {
         assertThat(found.id()).isEqualTo(id);
     }
 
+    /// A descriptor in Base64 with references is refused:
+    /// <https://github.com/Apicurio/apicurio-registry/issues/7066>
     @Test
     @Tag("long")
     void descriptorWithReferenceIsReadAsTextAndAsDescriptor() throws IOException {
@@ -329,6 +339,8 @@ class RestApiTest {
         client.call("DELETE /subjects/rest-money", "").assertError(42206);
     }
 
+    /// Changes of Protobuf fields get the wrong verdict under `FULL`:
+    /// <https://github.com/Apicurio/apicurio-registry/issues/1334>
     @Test
     @Tag("long")
     void protobufFieldsCanChangeUnderFullButNotMoveIntoOneOneof() throws IOException {
@@ -346,6 +358,8 @@ class RestApiTest {
                 .assertError(409, "oneof");
     }
 
+    /// A JSON schema with `"$ref":"#"` causes status 500 when it evolves:
+    /// <https://github.com/Aiven-Open/karapace/issues/1329>
     @Test
     @Tag("long")
     void recursiveJsonSchemaGetsAVerdict() throws IOException {
@@ -356,6 +370,8 @@ class RestApiTest {
         client.register("rest-tree", tree.replace("integer", "string")).assertError(409);
     }
 
+    /// A reference makes the registry open a URL or a file:
+    /// <https://github.com/Apicurio/apicurio-registry/pull/9271>
     @Test
     @Tag("long")
     void referenceOpensNeitherUrlNorFile(@TempDir Path directory) throws IOException {
@@ -383,6 +399,8 @@ class RestApiTest {
         }
     }
 
+    /// An optional JSON property is refused without a usable reason:
+    /// <https://github.com/confluentinc/schema-registry/issues/2927>
     @Test
     @Tag("long")
     void propertyAddedToOpenObjectIsRefusedWithAnExplanation() throws IOException {

@@ -212,6 +212,8 @@ class BackupCommandTest {
                 .anyMatch(each -> each.getValue().equals(filter));
     }
 
+    /// Group offsets, configs and partition counts are not restored:
+    /// <https://github.com/itadventurer/kafka-backup/issues/37>
     @Test
     void restoresPartitionsConfigsAndGroupPositions() {
         var first =
@@ -262,6 +264,7 @@ class BackupCommandTest {
 
     /// Covers https://github.com/itadventurer/kafka-backup/issues/17 and
     /// https://github.com/itadventurer/kafka-backup/issues/106.
+    /// <https://github.com/osodevops/kafka-backup/issues/155>
     @Test
     void preservesNullsCodecsTimestampsLargeBatchesAndLogStartOffsets() {
         var first = topic("kinds", 4, Map.of("max.message.bytes", "3000000"));
@@ -327,6 +330,7 @@ class BackupCommandTest {
         assertThat(receipt.getBaseOffset()).isEqualTo(1);
     }
 
+    /// A restored member meets its old cluster: <https://github.com/etcd-io/etcd/issues/8169>
     @Test
     void restoredClusterKeepsItsIdAndIsRefusedAsSourceOfSameDirectory() {
         topic("identity", 1, Map.of());
@@ -515,6 +519,8 @@ class BackupCommandTest {
         }
     }
 
+    /// A backup stalls or ends early on compacted batches:
+    /// <https://github.com/osodevops/kafka-backup/pull/139>
     @Test
     void keysThatAreOverwrittenAndCompactedDuringRunAreAllBackedUp() throws Exception {
         topic("hot", 1, Map.of("cleanup.policy", "compact", "segment.bytes", "1048576"));
@@ -540,6 +546,8 @@ class BackupCommandTest {
                 .contains(IntStream.range(0, 60).mapToObj(i -> "'k" + i + "'").toList());
     }
 
+    /// Retention deletes records before the run fetches them, which fails the partition:
+    /// <https://github.com/osodevops/kafka-backup/issues/144>
     @Test
     void recordsThatAreDeletedDuringRunDoNotMakeItIncomplete() throws Exception {
         var first = topic("trimmed", 1, Map.of("segment.bytes", "1048576"));
@@ -594,6 +602,8 @@ class BackupCommandTest {
         assertRefused(() -> create("--topic damaged*"), "has backup format 99");
     }
 
+    /// A second restore into a wiped cluster writes nothing:
+    /// <https://github.com/itadventurer/kafka-backup/issues/23>
     @Test
     void refusesUnsuitableTargetBeforeChangingAnything() {
         var first = topic("busy", 2, Map.of("retention.ms", "-1"));

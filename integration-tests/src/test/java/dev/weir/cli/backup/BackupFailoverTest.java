@@ -156,6 +156,8 @@ class BackupFailoverTest {
         assertThat(dump(address(1), "moving")).isEqualTo(expected);
     }
 
+    /// The cluster returns offsets that the backup already has:
+    /// <https://github.com/itadventurer/kafka-backup/issues/115>
     @Test
     void copiesDivergedPartitionAgainAndKeepsLostRecordsAsFormerVersion() {
         var replicas = createTopic("unclean", 2);

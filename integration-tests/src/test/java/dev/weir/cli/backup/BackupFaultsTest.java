@@ -195,6 +195,8 @@ class BackupFaultsTest {
         }
     }
 
+    /// One failing partition leaves the copied segments without a manifest:
+    /// <https://github.com/osodevops/kafka-backup/issues/99>
     @Test
     void corruptBatchIsSkippedReportedAndCopiedOnceItIsRepaired() {
         var id = topic("out", Map.of());
@@ -294,6 +296,8 @@ class BackupFaultsTest {
         assertThat(verify("").succeeded()).doesNotContain("table@2");
     }
 
+    /// Topics that a run does not copy disappear from the manifest:
+    /// <https://github.com/osodevops/kafka-backup/issues/67>
     @Test
     void hiddenOrSkippedTopicIsKeptAndHoldsOffsets() {
         topic("out", Map.of());

@@ -66,6 +66,8 @@ class ProfileCommandsTest {
         node.close();
     }
 
+    /// A plaintext client at a TLS port times out without a cause (librdkafka 4831, bitnami/charts
+    /// 25129).
     @ParameterizedTest
     @ValueSource(
             strings = {

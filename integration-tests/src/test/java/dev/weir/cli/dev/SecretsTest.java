@@ -69,6 +69,8 @@ class SecretsTest {
         node.close();
     }
 
+    /// A password is in the node's configuration, and an admin API is asked for the configuration
+    /// (Redpanda issue 2247).
     @Test
     void grpcDescribesASecretAsSensitiveWithoutItsValue() {
         var response =
@@ -150,6 +152,7 @@ class SecretsTest {
                 .doesNotContain(PASSWORD);
     }
 
+    /// A password is sent in a request that alters the configuration (KAFKA-14115).
     @Test
     void settingASecretAtRuntimeIsRejectedWithoutQuotingOrRecordingIt() {
         assertThat(weir("broker", "alter", "1", "--config", KEY + "=" + ADDRESS))
@@ -163,6 +166,7 @@ class SecretsTest {
         assertThat(node.config().get(BrokerConfigKey.SCHEMA_REGISTRY_URL)).hasToString("[hidden]");
     }
 
+    /// A password is set under a misspelled key, or in a malformed line (KAFKA-4056).
     @ParameterizedTest
     @ValueSource(
             strings = {

@@ -54,6 +54,8 @@ class StaticConfigurationTest {
         cluster.close();
     }
 
+    /// The first pod's volume is wiped, and it starts a second cluster (rancher/k3k #836). Reported
+    /// in nats-io/k8s #622.
     @Test
     void formsOnceAllNodesRunAndReplacesTheVoterOfALostVolume() throws IOException {
         operator.configureStatically(3, 3);
@@ -102,6 +104,8 @@ class StaticConfigurationTest {
         assertThat(operator.runOn(1, "topic list").succeeded()).contains("orders");
     }
 
+    /// After a full outage, the others cannot start while the first pod is down (sorintlab/stolon
+    /// #705).
     @Test
     void restartsWithAMajorityAndTakesBackAVolumeThatWasNotMounted() throws IOException {
         startWithTopic(3, 3);
@@ -121,6 +125,7 @@ class StaticConfigurationTest {
         assertThat(operator.runOn(2, "cluster quorum").succeeded()).contains(directoryId(1));
     }
 
+    /// Scaling from three pods to five breaks the quorum (bitnami/charts #17459).
     @Test
     void addedNodeIsAnObserverAndPreventsASecondCluster() throws IOException {
         startWithTopic(1, 2);
@@ -169,7 +174,7 @@ class StaticConfigurationTest {
         Files.writeString(vote, Files.readString(vote).replace("term=", "term=9"));
 
         assertThatThrownBy(() -> cluster.start(1))
-                .hasMessageContainingAll(vote + " is corrupt", "'A metadata file is corrupt'")
+                .hasMessageContainingAll(vote + " is corrupt", "#a-metadata-file-is-corrupt")
                 .extracting(ServerExitCode::of)
                 .isEqualTo(78);
 

@@ -38,7 +38,7 @@ import java.util.ArrayList;
 /// the history that they have seen (their *timeline*). This happens when the cluster is recreated
 /// from empty disks, or its metadata is restored from an older copy.
 ///
-/// Also tests the recovery steps in the runbook section "The metadata does not continue a node's
+/// Also tests the recovery steps in recovery.md's section "The metadata does not continue a node's
 /// timeline".
 class TimelineMismatchTest {
 

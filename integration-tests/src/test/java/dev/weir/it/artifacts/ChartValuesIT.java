@@ -102,6 +102,8 @@ class ChartValuesIT {
         assertThat(chart.pod().path("terminationGracePeriodSeconds").asInt()).isEqualTo(25);
     }
 
+    /// A chart cannot be upgraded after its version or `commonLabels` changed (helm/charts #7803,
+    /// redpanda-data/helm-charts #1148).
     @Test
     void labelsAndVersionsStayOutOfImmutableFields() {
         var chart = RenderedChart.of("commonLabels: {team: data}");

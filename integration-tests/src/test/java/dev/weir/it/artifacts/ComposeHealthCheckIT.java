@@ -31,6 +31,8 @@ class ComposeHealthCheckIT {
             echo second | weir produce orders
             """;
 
+    /// A health check starts a second JVM with the broker's heap options, and the container runs
+    /// out of memory: <https://github.com/bitnami/containers/issues/56544>
     @Test
     void checkNeedsLittleMemoryAndPassesWhileAConsumerIsStopped(@TempDir Path directory)
             throws IOException {

@@ -24,6 +24,8 @@ import java.util.regex.Pattern;
 @Tag("artifacts")
 class DeploymentFilesIT {
 
+    /// Pods start in order, and the first waits for the others for ever
+    /// (cockroachdb/cockroach-operator #470). Reported in bitnami/charts #18056.
     @Test
     void chartStartsAllPodsOfThisVersionTogetherAndPublishesUnreadyOnes() throws IOException {
         ShellCommand.run("helm", "lint", "--strict", RenderedChart.DIRECTORY);
@@ -36,6 +38,7 @@ class DeploymentFilesIT {
     }
 
     /// Each render must be the same, unlike in <https://github.com/bitnami/charts/issues/23407>.
+    /// Reported in bitnami/charts #31404, stackabletech/kafka-operator #609.
     @Test
     void chartLeavesTheClusterIdToTheNodesUnlessItIsGiven() {
         var id = "5f0c2a4e-7a30-4b8e-9f2b-6b1f6b0a4d11";

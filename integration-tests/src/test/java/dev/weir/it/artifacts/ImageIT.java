@@ -82,6 +82,10 @@ class ImageIT {
                 .hasLineCount(1);
     }
 
+    /// The root file system is read-only, so a codec cannot extract its native library:
+    /// <https://github.com/zopdev/helm-charts/issues/316>
+    /// <https://github.com/bitnami/charts/pull/18212>
+    /// <https://github.com/confluentinc/kafka-images/issues/131>
     @ParameterizedTest
     @ValueSource(ints = {10001, 1000670000})
     void nodeRunsAsPid1WithAllCodecsAndKeepsRecordsAcrossRestart(int uid) throws IOException {
@@ -110,6 +114,8 @@ class ImageIT {
         }
     }
 
+    /// Jib changes the timestamps of the jars, so the JVM ignores its class cache:
+    /// <https://github.com/quarkusio/quarkus/issues/38057>
     @ParameterizedTest
     @ValueSource(strings = {"server", "topic"})
     void loadsClassesFromAotCache(String command) throws IOException {

@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.regex.Pattern;
 
 /// Locates the output of `./mvnw -Prelease deploy`, and the documented examples that use it.
 public final class ReleaseFiles {
@@ -29,15 +28,6 @@ public final class ReleaseFiles {
         }
         assertThat(matches).as("%s in %s, which -Prelease builds", glob, DIST).hasSize(1);
         return matches.getFirst();
-    }
-
-    /// Returns the first code block in `language` on a Markdown page, whose path is relative to the
-    /// root of the sources.
-    static String codeBlock(String page, String language) throws IOException {
-        var text = Files.readString(Path.of("..", page));
-        var block = Pattern.compile("(?s)```" + language + "\n(.*?)```").matcher(text);
-        assertThat(block.find()).as("%s block in %s", language, page).isTrue();
-        return block.group(1);
     }
 
     private static Path absolute(String path) {

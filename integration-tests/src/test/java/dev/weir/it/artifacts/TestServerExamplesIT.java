@@ -46,6 +46,8 @@ class TestServerExamplesIT {
 
     @TempDir static Path cache;
 
+    /// The application's version of `kafka-clients` breaks the embedded broker
+    /// (mguenther/kafka-junit 45).
     @ParameterizedTest
     @ValueSource(strings = {"client-test", "spring-boot"})
     void examplePassesItsTestsOnTheTestServer(String name, @TempDir Path project) throws Exception {

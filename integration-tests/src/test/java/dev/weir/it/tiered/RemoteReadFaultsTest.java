@@ -68,6 +68,8 @@ class RemoteReadFaultsTest {
         }
     }
 
+    /// The only replica restarts after its records have left the disk:
+    /// <https://github.com/apache/kafka/pull/14301>
     @Test
     void earliestOffsetStaysAfterTheOnlyReplicaRestartsDuringAnOutage() throws Exception {
         store.setRule(_ -> S3FaultProxy.Action.UNAVAILABLE);
@@ -78,6 +80,9 @@ class RemoteReadFaultsTest {
         assertThat(tiered.readKafka("old", 2)).containsExactly("a", "b");
     }
 
+    /// A download takes longer than `fetch.max.wait.ms`:
+    /// <https://github.com/Aiven-Open/tiered-storage-for-apache-kafka/issues/404>
+    /// <https://github.com/Aiven-Open/tiered-storage-for-apache-kafka/issues/483>
     @Test
     void consumerProgressesIfRequestsTakeLongerThanItsFetches() {
         store.setLatency(Duration.ofSeconds(2));
@@ -91,6 +96,8 @@ class RemoteReadFaultsTest {
                 .hasSize(2);
     }
 
+    /// A consumer has 200 remote partitions and a live one:
+    /// <https://github.com/apache/kafka/pull/20045>
     @Test
     void livePartitionDoesNotWaitFor200RemoteOnes() throws Exception {
         tiered.createTopic("many", 200);

@@ -154,6 +154,8 @@ class RemoteReadersTest {
         assertThat(boundaries("bounds-untiered")).containsExactly(0L, 0L, -1L, -1L);
     }
 
+    /// The largest timestamp is only in the remote tier:
+    /// <https://github.com/apache/kafka/pull/17248>
     @Test
     void findsTimestampsInBothTiersAndAfterADeletionInsideARemoteBatch() throws Exception {
         tiered.createTopic("times", 1);
@@ -176,6 +178,8 @@ class RemoteReadersTest {
         assertThat(tiered.offset("times", 0, OffsetSpec.maxTimestamp())).isEqualTo(7);
     }
 
+    /// An aborted transaction spans both tiers:
+    /// <https://github.com/redpanda-data/redpanda/pull/7819>
     @Test
     void hidesAbortedTransactionThatSpansBothTiersAlsoOnANewReplica() throws Exception {
         var partition = new TopicPartition("aborted", 0);

@@ -265,6 +265,7 @@ class TieredRestoreTest {
     }
 
     /// Redpanda 7819 and 14402. Both clusters assign the same producer id.
+    /// <https://github.com/redpanda-data/redpanda/issues/14402>
     @Test
     void restoresWithoutBackupAndKeepsAbortedRecordsHidden() {
         source.restart();
@@ -320,7 +321,7 @@ class TieredRestoreTest {
                 .contains("already has 1 schema id(s)", "wrong schema");
     }
 
-    /// Redpanda 13727.
+    /// Redpanda 13727. <https://github.com/redpanda-data/redpanda/issues/13727>
     @Test
     void restoresDeletedTopicWithUnlimitedSettingsAfterItsNameIsUsedAgain() {
         run(

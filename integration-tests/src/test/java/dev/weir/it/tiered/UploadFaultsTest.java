@@ -60,6 +60,9 @@ class UploadFaultsTest {
 
     @TempDir private Path directory;
 
+    /// An outage lasts longer than `retention.ms`: <https://github.com/apache/kafka/pull/21049>
+    /// <https://github.com/amazon-mq/rabbitmq-stream-s3/issues/225>
+    /// <https://github.com/apache/kafka/pull/21158>
     @Test
     void reportsAnOutageAndExpiresRecordsDuringIt() throws Exception {
         try (var proxy = new S3FaultProxy(S3Server.shared());
@@ -86,6 +89,7 @@ class UploadFaultsTest {
         }
     }
 
+    /// Ten records are followed by silence: <https://github.com/apache/kafka/pull/14766>
     @Test
     void silentPartitionIsUploadedRemovedAndExpired() throws Exception {
         try (var tiered = TieredCluster.onDirectory(directory, 1)) {
@@ -102,6 +106,9 @@ class UploadFaultsTest {
         }
     }
 
+    /// A topic is deleted and created again during an upload:
+    /// <https://github.com/apache/pulsar/issues/9962>
+    /// <https://github.com/amazon-mq/rabbitmq-stream-s3/issues/196>
     @Test
     void topicIsDeletedAndCreatedAgainDuringAnUpload() throws Exception {
         var location = S3Server.shared().newLocation();
@@ -137,6 +144,7 @@ class UploadFaultsTest {
         }
     }
 
+    /// A former leader keeps reporting remote sizes: <https://github.com/apache/kafka/pull/23508>
     @Test
     void leaderIsReplacedDuringAnUpload() throws Exception {
         var location = S3Server.shared().newLocation();
@@ -280,6 +288,8 @@ class UploadFaultsTest {
         }
     }
 
+    /// Objects are deleted from the bucket, and are not uploaded again although the source has
+    /// their content: <https://github.com/kopia/kopia/issues/3492>
     @Test
     void missingObjectsAreUploadedAgainWithTheirAbortedTransactions() throws Exception {
         try (var tiered = TieredCluster.onDirectory(directory, 1)) {

@@ -108,6 +108,7 @@ class WriteBehindDiskTest {
         assertThat(file.sizeBytes()).isEqualTo(WRITE_BYTES);
     }
 
+    /// A full disk is noticed only when a buffer is written (litedb-org/LiteDB 2412).
     @Test
     void fullDiskRefusesTheWriteAndKeepsEarlierOnes() {
         var file = largeFile(disk, PATH);
@@ -135,6 +136,8 @@ class WriteBehindDiskTest {
         assertThat(file.sizeBytes()).isEqualTo(position(1));
     }
 
+    /// Each segment has a write buffer of its own, without a common limit (redpanda-data/redpanda
+    /// 30).
     @Test
     void filesShareTheHeapLimit() {
         var limited = new WriteBehindDisk(base, BUFFER_BYTES, 3 * WRITE_BYTES / 2);

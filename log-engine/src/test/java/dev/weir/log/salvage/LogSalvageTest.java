@@ -94,6 +94,8 @@ class LogSalvageTest {
         }
     }
 
+    /// All files of a stream are missing after a restart, and it starts again at 0 (nats-server
+    /// 6778).
     @Test
     void salvageOfDeletedDirectoryContinuesAboveTheCheckpoint() {
         var disk = replicaWithout();
@@ -254,6 +256,8 @@ class LogSalvageTest {
         }
     }
 
+    /// Retention finds a segment already deleted, and the broker takes the log directory offline
+    /// (linkedin/kafka 419).
     @Test
     void logReopensWhenRetentionFindsSegmentAlreadyDeleted() {
         var disk = replicaWithout();

@@ -61,6 +61,8 @@ class AppendCacheTest {
         assertThat(target.flip().position(7)).isEqualTo(middleBatches());
     }
 
+    /// The background task that should shrink a batch cache does not run (redpanda-data/redpanda
+    /// 6597).
     @Test
     void appendsToOtherSegmentsEvictTheOldestEntry() {
         var target = ByteBuffer.allocate(4 * SIZE);

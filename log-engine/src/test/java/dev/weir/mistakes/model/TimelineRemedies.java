@@ -11,7 +11,7 @@ import java.util.Map;
 /// created from scratch. Nodes then report that the quorum's metadata history (its *timeline*) does
 /// not match the metadata that they applied earlier.
 ///
-/// The repair follows the runbook's section "The metadata does not continue a node's timeline", and
+/// The repair follows recovery.md's section "The metadata does not continue a node's timeline", and
 /// assumes that the disks with the latest metadata are lost for good.
 final class TimelineRemedies<M extends MistakeTarget> {
     private static final String ORIGIN_FILE = "metadata-origin";

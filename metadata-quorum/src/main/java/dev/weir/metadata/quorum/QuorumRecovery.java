@@ -39,6 +39,9 @@ import java.util.stream.Stream;
 /// the recovered metadata ([RecoveredImage]). The old files are kept.
 ///
 /// An instance holds the metadata directory's lock until it is closed. Not thread-safe.
+///
+/// Two survivors that are both recovered while they cannot reach each other form two clusters, and
+/// do not detect this.
 public final class QuorumRecovery implements AutoCloseable {
     /// Keeps terms increasing for observers and Kafka clients, which may have seen later terms than
     /// the survivor.
@@ -200,7 +203,7 @@ public final class QuorumRecovery implements AutoCloseable {
             }
             if (result.isRecoveredAfter(directory.identity().clusterId(), last.index())) {
                 throw new QuorumException.RecoveryRefused(
-                        "it has already been recovered on the node at %s; to add this node to it, see 'A former voter returns' in docs/guides/disaster-recovery.md"
+                        "it has already been recovered on the node at %s; to add this node to it, see docs/guides/recovery.md#a-former-voter-returns"
                                 .formatted(address));
             }
         }

@@ -213,8 +213,8 @@ final class RaftGroupDirectory {
                 file,
                 detail,
                 "if a majority of the voters is intact, move this node's metadata directory away"
-                        + " and replace the voter; see 'A metadata file is corrupt' in"
-                        + " docs/guides/operations.md");
+                        + " and replace the voter; see"
+                        + " docs/guides/storage.md#a-metadata-file-is-corrupt");
     }
 
     /// Returns the Ratis storage directory of the group.

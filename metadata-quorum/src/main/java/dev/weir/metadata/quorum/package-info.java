@@ -4,8 +4,8 @@
 /// [MetadataQuorum] is the facade that a broker starts. It connects [RatisMetadataLog], the
 /// implementation of [dev.weir.metadata.log.MetadataLog], to the controller, the published image
 /// and the history. This package and its subpackage are the only ones that import
-/// `org.apache.ratis`. `docs/adr/0005-embedding-ratis.md` describes the Ratis behaviour that they
-/// guard against. The package owns the Raft files in the metadata directory and the published
+/// `org.apache.ratis`. `docs/internals/architecture.md#ratis` describes the Ratis behaviour that
+/// they guard against. The package owns the Raft files in the metadata directory and the published
 /// image.
 ///
 /// Ratis logs under `org.apache.ratis`, which should be set to WARN. Set

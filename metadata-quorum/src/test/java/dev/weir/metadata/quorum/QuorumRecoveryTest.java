@@ -187,6 +187,7 @@ class QuorumRecoveryTest {
     }
 
     /// A network partition hid the majority from the recovery, and has healed.
+    /// <https://github.com/etcd-io/etcd/pull/9177>
     @Test
     void formerMajorityThatKeptRunningHaltsWhenItReachesRecoveredVoter() {
         startAndCommit(3, "1");

@@ -251,7 +251,7 @@ class QuorumStartTest {
     private static void assertCorrupt(Path directory, String detail) {
         assertThatThrownBy(() -> QuorumTestNode.start(QuorumTestNode.config(directory)))
                 .isInstanceOf(QuorumException.Corrupt.class)
-                .hasMessageContainingAll(detail, "'A metadata file is corrupt'")
+                .hasMessageContainingAll(detail, "#a-metadata-file-is-corrupt")
                 .hasMessageNotContainingAny("\n", "MD5");
     }
 

@@ -78,6 +78,7 @@ class StaleVoterTest {
     }
 
     /// The leader remembers a match index beyond the end of the restored log.
+    /// <https://github.com/etcd-io/raft/pull/25> <https://github.com/baidu/braft/issues/292>
     @Test
     @Tag("long")
     void restoredFollowerCatchesUpWithIdleLeader() throws IOException {
@@ -120,6 +121,8 @@ class StaleVoterTest {
         cluster.alter("3");
     }
 
+    /// A clone of a voter contacts the others from another address:
+    /// <https://github.com/moby/swarmkit/issues/1148>
     @Test
     @Tag("long")
     void cloneAtAnotherAddressIsNotElected() {
@@ -149,7 +152,7 @@ class StaleVoterTest {
     }
 
     /// Node 3 never saw the later start of node 1, and the new leader has purged the entries at
-    /// which the two histories differ.
+    /// which the two histories differ. <https://github.com/CurvineIO/curvine/issues/1718>
     @Test
     @Tag("long")
     void divergenceIsFoundAfterLogIsPurgedAndEndsWhenOneHistoryIsDiscarded() throws IOException {

@@ -38,6 +38,7 @@ class VoterAddressChangeTest {
         cluster.close();
     }
 
+    /// A node cannot rejoin with a new IP address: <https://github.com/rqlite/rqlite/issues/409>
     @Test
     void voterRejoinsAtNewAddressThatOnlyItsOwnConfigurationLists() {
         cluster.startAll(3).alter("1");
@@ -56,6 +57,8 @@ class VoterAddressChangeTest {
                 .isEqualTo(cluster.voter(3).endpoint().toString());
     }
 
+    /// A majority of the members gets new addresses:
+    /// <https://github.com/RedisLabs/redisraft/issues/196>
     @Test
     void quorumResumesAndRecordsTheAddressesAfterAllHaveChanged() {
         cluster.startAll(3).alter("1");

@@ -140,6 +140,9 @@ class RemoteLogWriterTest {
         assertThat(partition.store.objects()).doesNotContainKey(failed.getFirst());
     }
 
+    /// One PUT fails and later ones succeed:
+    /// <https://github.com/amazon-mq/rabbitmq-stream-s3/issues/206>
+    /// <https://github.com/apache/fluss/issues/2766>
     @Test
     void commitsTheObjectsBeforeAFailedPutAndLeavesNoHole() {
         var puts = new AtomicInteger();
@@ -167,6 +170,8 @@ class RemoteLogWriterTest {
         partition.assertStoresExactly(0, 10);
     }
 
+    /// A leader resumes its upload after a failover: <https://github.com/apache/kafka/pull/15817>
+    /// <https://github.com/redpanda-data/redpanda/issues/9072>
     @Test
     void collectsWhatAPausedLeaderWritesAfterTheFailover() {
         partition.upload(5);
@@ -186,6 +191,8 @@ class RemoteLogWriterTest {
         partition.assertStoresExactly(0, 15);
     }
 
+    /// Orphan collection races with an unclean election and retention:
+    /// <https://github.com/amazon-mq/rabbitmq-stream-s3/pull/280>
     @Test
     void deposedCollectorDeletesNothingThatAnUncleanSuccessorRefersTo() {
         partition.upload(20);
@@ -220,6 +227,7 @@ class RemoteLogWriterTest {
         partition.assertStoresExactly(0, 5);
     }
 
+    /// 100 uploads fail just below `retention.bytes`: <https://github.com/apache/kafka/pull/17359>
     @Test
     void failedUploadsAndOverlapDoNotCountTowardsRetention() {
         partition.retention = new RetentionLimit(-1, 26L * BATCH_BYTES);
@@ -268,6 +276,9 @@ class RemoteLogWriterTest {
         assertThat(partition.store.objects()).isEmpty();
     }
 
+    /// The store rejects CRC trailers and bulk deletion:
+    /// <https://github.com/aws/aws-sdk-java-v2/issues/5805>
+    /// <https://github.com/Aiven-Open/tiered-storage-for-apache-kafka/issues/694>
     @Test
     void uploadsAndExpiresOnAStoreWithoutCrcTrailersAndBulkDeletion() {
         var server = S3Server.shared();

@@ -99,6 +99,8 @@ class S3ResponsesTest {
                 .containsEntry("content-md5", "kAFQmDzST7DWlj99KOF/cg==");
     }
 
+    /// The store answers a repeated deletion with `NoSuchKey`:
+    /// <https://github.com/redpanda-data/redpanda/pull/7630>
     @Test
     void acceptsNoSuchKeyForADeletion() {
         server.setRule(_ -> Action.error(404, "NoSuchKey", "No such object"));
@@ -136,6 +138,8 @@ class S3ResponsesTest {
         assertThat(keys).containsExactly("a/b");
     }
 
+    /// A truncated listing has no continuation token:
+    /// <https://github.com/taylorfinnell/awscr-s3/issues/71>
     @ParameterizedTest
     @ValueSource(strings = {"", "same"})
     void failsATruncatedListingWithoutANewToken(String token) {
@@ -208,6 +212,8 @@ class S3ResponsesTest {
                 .hasNoCause();
     }
 
+    /// A rotated credentials file is not read again:
+    /// <https://github.com/aws/aws-sdk-java-v2/issues/5073>
     @Test
     @Tag("tiered-storage") // Credentials in a developer's environment would take precedence.
     void rereadsARotatedCredentialsFile(@TempDir Path directory) throws IOException {

@@ -8,6 +8,9 @@ import dev.weir.replica.core.replication.ReplicaMessage;
 ///
 /// For example, the leader may have removed a tombstone that the follower has not received. If the
 /// follower continued, it would keep the deleted key forever.
+///
+/// Tombstones below the purge offset stay until the expired offsets extend beyond it, so that
+/// raising it resets no in-sync replica.
 final class RecopyPolicy {
 
     private RecopyPolicy() {}

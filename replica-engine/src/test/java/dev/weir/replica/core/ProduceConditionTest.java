@@ -93,6 +93,8 @@ class ProduceConditionTest {
         assertThat(leader.outcome("second")).containsInstanceOf(ProduceOutcome.Rejected.class);
     }
 
+    /// A retry arrives while the original is being replicated, and is acknowledged with position 0:
+    /// <https://github.com/nats-io/nats-server/pull/5827>
     @Test
     void retryOfUncommittedBatchGetsItsReceipt() {
         produce("other", plain(1), BOB, null);
@@ -106,6 +108,8 @@ class ProduceConditionTest {
         assertThat(leader.endOffset).isEqualTo(2);
     }
 
+    /// A message that was rejected is reported as a duplicate when it is corrected and sent again:
+    /// <https://github.com/nats-io/nats-server/pull/6717>
     @Test
     void conflictUsesNoSequenceNumber() {
         produce("first", sequenced(7, 0, 0, 1), ALICE, null);
@@ -120,6 +124,8 @@ class ProduceConditionTest {
         assertThat(leader.receipt("corrected").duplicate()).isFalse();
     }
 
+    /// A message that was accepted but never stored blocks its own retries:
+    /// <https://github.com/nats-io/nats-server/pull/6415>
     @Test
     void batchThatWasNotWrittenCausesNoConflict() {
         var full = new ProduceOutcome.LogDirFull("no space");

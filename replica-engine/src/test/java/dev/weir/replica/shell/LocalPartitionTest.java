@@ -217,6 +217,7 @@ class LocalPartitionTest {
         assertThat(fixture.receipt("at-60000").logAppendTimeMs()).isEqualTo(fixture.wallMs);
     }
 
+    /// A producer sends timestamps far in the future to a `LogAppendTime` topic (Redpanda #11922).
     @Test
     void retentionUsesLogAppendTimeInsteadOfProducerTimestamps() {
         useLogAppendTime(new RetentionPolicy(1_000, -1));

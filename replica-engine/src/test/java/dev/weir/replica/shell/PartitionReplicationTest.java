@@ -96,6 +96,7 @@ class PartitionReplicationTest {
         }
     }
 
+    /// Each partition flushes its leader epoch file after a leader change (KAFKA-15046).
     @Test
     void leaderAndIsrChangesOfIdlePartitionWriteNothing() {
         leadAndSettle();

@@ -96,6 +96,7 @@ class ThrottledCatchUpTest {
         assertThat(timeToJoinMs(10)).isCloseTo(2_000, withinPercentage(10));
     }
 
+    /// Reassignments slow down producers: <https://github.com/linkedin/cruise-control/issues/150>
     @Test
     void lowestLimitNeitherDelaysTheIsrNorEndsTheSession() {
         sender.setRate(1_000);

@@ -141,7 +141,7 @@ class TieredReplicaTest {
         assertThat(cluster.leader().log.sizeBytes()).isZero();
     }
 
-    /// KAFKA-20609.
+    /// KAFKA-20609. <https://github.com/apache/kafka/pull/22873>
     @Test
     void futureTimestampDoesNotKeepUploadedRecordsOnDisk() {
         cluster.leader().produce("a", TestBatches.at(cluster.wallMs + 600_000, "a"), Acks.ALL);
@@ -248,6 +248,7 @@ class TieredReplicaTest {
     }
 
     /// KAFKA-15241. The leader's log ends below, at or above the remote end.
+    /// <https://github.com/apache/kafka/pull/14787>
     @ParameterizedTest
     @ValueSource(strings = {"x", "x y", "x y z"})
     void uncleanLeaderWithOtherRecordsRestartsAtRemoteEnd(String values) {

@@ -51,6 +51,7 @@ class WriteBehindPolicyTest {
         }
     }
 
+    /// A kill leaves a log without the end that was still in a write buffer (AntelopeIO/leap 928).
     @Test
     void recordThatIsOnlyInTheJournalsSurvives() {
         produce("one", Acks.ALL);

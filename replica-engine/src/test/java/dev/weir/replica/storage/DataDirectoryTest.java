@@ -576,6 +576,8 @@ class DataDirectoryTest {
         }
     }
 
+    /// Replicas that moved while a broker was down stay on its disk:
+    /// <https://github.com/apache/kafka/pull/7741>
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void deletesReassignedStrayWithoutDelayUnlessItIsAnOrphan(boolean isSameMetadata) {

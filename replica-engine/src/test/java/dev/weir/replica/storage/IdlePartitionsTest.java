@@ -149,6 +149,7 @@ class IdlePartitionsTest {
                 .isEqualTo(4 * partitions.getFirst().openLogBytes());
     }
 
+    /// An idle consumer of empty topics keeps the broker busy (redpanda-data/redpanda 4620).
     @Test
     void waitingConsumerDoesNotKeepAPartitionActive() {
         var partition = createIdle(1, LogConfig.DEFAULT);
@@ -191,6 +192,8 @@ class IdlePartitionsTest {
         assertThat(log.sizeBytes()).isZero();
     }
 
+    /// A compacted topic receives no more records, so its active segment is never rolled
+    /// (KAFKA-20664).
     @Test
     void maxCompactionLagRollsAndCompactsAnIdlePartition() {
         var partition = createIdle(1, config(-1, new CompactionConfig(true, 0, 0, 70_000)));
@@ -258,6 +261,8 @@ class IdlePartitionsTest {
         assertThat(faulty()).containsExactlyInAnyOrder(30, 31, 32, 33);
     }
 
+    /// The host has no inotify watches left, which is reported as "no space left on device"
+    /// (kubernetes/kubernetes 8198).
     @Test
     void partitionsBeyondTheLimitOfWatchesArePolled() throws IOException {
         disk.freeWatches = 20;

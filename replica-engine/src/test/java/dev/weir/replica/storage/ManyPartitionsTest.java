@@ -150,6 +150,8 @@ class ManyPartitionsTest {
         }
     }
 
+    /// A node is stopped before it has recovered all logs after a crash, and records a clean
+    /// shutdown (KAFKA-15375).
     @Test
     void shutdownAfterCrashIsNotCleanWhileLogsAreUnopened() throws IOException {
         var marker = path().resolve(ShutdownStateMarker.FILE);

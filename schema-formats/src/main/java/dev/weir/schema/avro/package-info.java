@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/// Implements Avro schemas. `docs/reference/schema-avro.md` describes the behaviour.
+/// Implements Avro schemas. `docs/reference/schema-registry.md#avro` describes the behaviour.
 @NullMarked
 package dev.weir.schema.avro;
 

@@ -34,6 +34,7 @@ class ConfigUnitTest {
         assertThat(ConfigUnit.normalize(key, text)).isEqualTo(expected);
     }
 
+    /// A retention value with a unit overflows 64 bits (InfluxDB 2762).
     @ParameterizedTest
     @CsvSource({
         "retention.ms, 1M, m (minutes)",

@@ -67,6 +67,8 @@ class OwnerQueueTest {
         assertThat(queue.owners()).isEmpty();
     }
 
+    /// A tenant that leaves the rotation changes the order of the others, so that one is postponed
+    /// repeatedly: <https://github.com/grafana/mimir/pull/15606>
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
     void fifoAgreesWithTheModel(long seed) {

@@ -20,6 +20,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Optional;
@@ -225,7 +226,10 @@ record ClientQuotaHandlers(QuotaService quotas) {
                 throw KafkaAdminError.invalid(
                         "unknown quota "
                                 + MessageSanitizer.quote(op.key())
-                                + "; docs/guides/quotas.md lists the keys");
+                                + "; the keys are "
+                                + Arrays.stream(QuotaKey.values())
+                                        .map(QuotaKey::configName)
+                                        .toList());
             }
         }
         return values;

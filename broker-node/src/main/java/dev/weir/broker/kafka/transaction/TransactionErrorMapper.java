@@ -12,7 +12,7 @@ import org.apache.kafka.common.protocol.Errors;
 /// Maps the errors of the transaction coordinator to Kafka error codes. Stateless.
 ///
 /// Each API returns only the codes that clients expect from that API, because clients treat any
-/// other code as fatal. `docs/reference/kafka-differences.md` lists the mapping.
+/// other code as fatal.
 public final class TransactionErrorMapper {
 
     private static final int FIRST_INIT_WITH_PRODUCER_FENCED = 4;

@@ -180,7 +180,7 @@ public final class NodeMetadataAccess implements AutoCloseable {
             if (!config.initialNodes().isEmpty()) {
                 return "the cluster exists, but this node's metadata directory is not a voter and"
                         + " no metadata was received yet; start a majority of the voters, or see"
-                        + " docs/guides/static-configuration.md if their disks are lost";
+                        + " docs/guides/containers.md#lost-volumes if their disks are lost";
             }
             var bootstrap = config.find(BrokerConfigKey.CLUSTER_BOOTSTRAP);
             return bootstrap == null

@@ -167,7 +167,7 @@ final class QuorumJoinStatus {
                 .findFirst()
                 .map(
                         voter ->
-                                "; the other voters expect this node at %s, but its address is %s: if it moved, put that address in its own entry of quorum.voters; see 'Change the address of an existing node' in docs/guides/operations.md"
+                                "; the other voters expect this node at %s, but its address is %s: if it moved, put that address in its own entry of quorum.voters; see docs/guides/operations.md#change-the-address-of-an-existing-node"
                                         .formatted(voter.address(), address))
                 .orElse("");
     }

@@ -130,8 +130,7 @@ final class VoterMetadataAccess implements AutoCloseable {
                                         "a second process with node.id=%d runs on %s and waits to be added as a voter"
                                                 .formatted(nodeId, host),
                                         "The running node is unaffected. Stop the second process;"
-                                                + " see 'A node is refused as a duplicate' in"
-                                                + " docs/guides/runbook.md."));
+                                            + " see docs/guides/recovery.md#a-node-is-refused-as-a-duplicate."));
     }
 
     @Override

@@ -83,6 +83,7 @@ class SlowReplicationStreamTest {
         assertThat(leader.slowTransfers).hasValue(0);
     }
 
+    /// The network cable is unplugged during a large write (grpc/grpc#15871).
     @Test
     void endsStreamWhenBytesStopInTheMiddleOfAFrame() {
         push(2_000_000);

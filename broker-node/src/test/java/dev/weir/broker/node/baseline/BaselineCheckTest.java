@@ -46,6 +46,8 @@ class BaselineCheckTest {
         servers.forEach(Server::shutdownNow);
     }
 
+    /// The version check is skipped on a node that has no stored version:
+    /// <https://github.com/redpanda-data/redpanda/pull/13263>
     @Test
     void voterAndObserverRefuseAClusterThatWasNeverFinalized() throws IOException {
         var voter = serve(identity(), feed(12));
@@ -61,6 +63,8 @@ class BaselineCheckTest {
                                                 "stop all nodes"));
     }
 
+    /// One node refuses an upgrade because of an outdated version, although the cluster reports the
+    /// newer one: <https://github.com/redpanda-data/redpanda/issues/31401>
     @Test
     void nodeJoinsOlderNodesThatHaveFinalizedWhileItWasDown() throws IOException {
         var observer = serve(identity());

@@ -41,7 +41,7 @@ public final class PeerTlsMonitor implements AutoCloseable {
     private static final int MAX_CONCURRENT_PROBES = 16;
 
     private static final String REMEDY =
-            "See 'Nodes cannot connect over TLS' in docs/guides/securing-a-running-cluster.md.";
+            "See docs/guides/security.md#nodes-cannot-connect-over-tls.";
 
     /// An internal or quorum address of another node.
     ///

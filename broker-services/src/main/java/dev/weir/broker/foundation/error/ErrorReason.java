@@ -4,8 +4,8 @@ package dev.weir.broker.foundation.error;
 import dev.weir.common.StableConstants;
 
 /// The error codes that a node returns to clients (`ErrorInfo.reason` in gRPC), each with its
-/// retriability and description. `docs/reference/errors.md` is generated from this list,
-/// and a test checks that it is current.
+/// retriability and description. `docs/reference/errors.md` is generated from this list, and a test
+/// checks that it is current.
 ///
 /// Once released, a reason never changes its meaning or the status code that a protocol adapter
 /// maps it to. New reasons may be added; a client that does not recognize a reason should act on
@@ -23,8 +23,7 @@ public enum ErrorReason {
             Retry.NO,
             "A configuration key is unknown for this kind of resource, or its value is invalid."),
     INVALID_REPLICATION_FACTOR(
-            Retry.NO,
-            "The replication factor is greater than the number of live brokers."),
+            Retry.NO, "The replication factor is greater than the number of live brokers."),
     INVALID_PARTITION_COUNT(
             Retry.NO,
             "The partition count is not positive, or is lower than the topic's current count."),
@@ -53,18 +52,10 @@ public enum ErrorReason {
             Retry.REFRESH,
             "No topic has this ID. The topic was deleted, and may have been re-created with a new"
                     + " ID."),
-    UNKNOWN_BROKER(
-            Retry.NO,
-            "No broker with this ID is registered."),
-    UNKNOWN_VOTER(
-            Retry.NO,
-            "The metadata quorum has no voter with this node ID and directory ID."),
-    UNKNOWN_USER(
-            Retry.NO,
-            "No user with this name has a password."),
-    USER_EXISTS(
-            Retry.NO,
-            "A user with this name already has a password."),
+    UNKNOWN_BROKER(Retry.NO, "No broker with this ID is registered."),
+    UNKNOWN_VOTER(Retry.NO, "The metadata quorum has no voter with this node ID and directory ID."),
+    UNKNOWN_USER(Retry.NO, "No user with this name has a password."),
+    USER_EXISTS(Retry.NO, "A user with this name already has a password."),
     VOTER_EXISTS(
             Retry.NO,
             "The node is already a voter of the metadata quorum, with a different directory ID."),
@@ -76,9 +67,7 @@ public enum ErrorReason {
             Retry.NO,
             "A node cannot serve as a voter: it is down, its quorum address cannot be used, or it"
                     + " did not catch up with the metadata log."),
-    VOTER_CHANGE_IN_PROGRESS(
-            Retry.YES,
-            "Another voter change is in progress."),
+    VOTER_CHANGE_IN_PROGRESS(Retry.YES, "Another voter change is in progress."),
     SALVAGE_REQUIRED(
             Retry.NO,
             "Replicas of the partition have lost files. An unclean election would discard the"
@@ -97,25 +86,20 @@ public enum ErrorReason {
                 + " cannot receive replicas. Also returned if a reassignment cannot be cancelled"
                 + " because no original replica is in sync."),
     NO_REASSIGNMENT_IN_PROGRESS(
-            Retry.NO,
-            "The partition has no reassignment to cancel. It may have completed."),
+            Retry.NO, "The partition has no reassignment to cancel. It may have completed."),
     INSUFFICIENT_DISK_SPACE(
             Retry.NO,
             "A target node does not have enough free disk space for the replicas that it would"
                     + " receive."),
     FEATURE_LEVEL_TOO_LOW(
-            Retry.NO,
-            "The request needs a higher feature level than the cluster has."),
+            Retry.NO, "The request needs a higher feature level than the cluster has."),
     UPGRADE_INCOMPLETE(
             Retry.NO,
             "The feature level cannot be raised, because a registered node last ran a version that"
                     + " does not support it."),
-    TOPIC_EXISTS(
-            Retry.NO,
-            "A topic with this name already exists."),
+    TOPIC_EXISTS(Retry.NO, "A topic with this name already exists."),
     OFFSET_OUT_OF_RANGE(
-            Retry.NO,
-            "The offset is below the log start offset or beyond the log end offset."),
+            Retry.NO, "The offset is below the log start offset or beyond the log end offset."),
     OFFSET_MISMATCH(
             Retry.NO,
             "The condition of a conditional append does not hold. Nothing was stored, and no"
@@ -142,9 +126,7 @@ public enum ErrorReason {
     METADATA_OFFSET_NOT_REACHED(
             Retry.YES,
             "The node's metadata did not reach `min_metadata_offset` within the call's deadline."),
-    MESSAGE_TOO_LARGE(
-            Retry.NO,
-            "A record, batch or message is larger than `limit` bytes."),
+    MESSAGE_TOO_LARGE(Retry.NO, "A record, batch or message is larger than `limit` bytes."),
     CREDIT_OVERRUN(
             Retry.YES,
             "The client exceeded its flow-control credit on a produce stream. The request was not"
@@ -156,16 +138,12 @@ public enum ErrorReason {
     SUBSCRIPTION_LIMIT(
             Retry.NO,
             "The fetch stream or the node has reached its maximum number of subscriptions."),
-    WATCH_LIMIT(
-            Retry.YES,
-            "The node has reached its maximum number of metadata watches."),
+    WATCH_LIMIT(Retry.YES, "The node has reached its maximum number of metadata watches."),
     WATCH_TOO_SLOW(
             Retry.YES,
             "The client read a metadata watch too slowly, and the watch's queue overflowed.",
             "Start a new watch with `after_offset` set to the last offset received."),
-    PARTITION_LIMIT(
-            Retry.NO,
-            "The request creates or refers to more partitions than allowed."),
+    PARTITION_LIMIT(Retry.NO, "The request creates or refers to more partitions than allowed."),
     LOG_DIR_FULL(
             Retry.YES,
             "The disk of the partition's leader is full, or too few replicas are in sync because"
@@ -187,17 +165,13 @@ public enum ErrorReason {
             "This node is not the partition's leader, or has not yet reached the leader epoch in"
                     + " the request."),
     FENCED_LEADER_EPOCH(
-            Retry.REFRESH,
-            "The leader epoch in the request is older than the leader's."),
-    NO_LEADER(
-            Retry.YES,
-            "The partition has no leader, or its leader is still opening its log."),
+            Retry.REFRESH, "The leader epoch in the request is older than the leader's."),
+    NO_LEADER(Retry.YES, "The partition has no leader, or its leader is still opening its log."),
     NOT_ENOUGH_REPLICAS(
             Retry.YES,
             "Fewer replicas are in sync than `min.insync.replicas` requires. Nothing was stored."),
     HIGH_WATERMARK_NOT_READY(
-            Retry.YES,
-            "A newly elected leader has not yet established its high watermark."),
+            Retry.YES, "A newly elected leader has not yet established its high watermark."),
     OUTCOME_UNKNOWN(
             Retry.SEQUENCED,
             "The records were appended to the leader's log but may or may not be committed: the"
@@ -249,16 +223,13 @@ public enum ErrorReason {
                     + " partition has no leader.",
             "A group member keeps its ID, and can keep consuming."),
     UNKNOWN_GROUP(
-            Retry.NO,
-            "The group does not exist: it has no members and no committed offsets."),
+            Retry.NO, "The group does not exist: it has no members and no committed offsets."),
     UNKNOWN_MEMBER(
             Retry.NO,
             "The member is not in the group: it left, or was disconnected for too long. Its"
                     + " partitions have been reassigned.",
             "Stop consuming, and rejoin without a member ID."),
-    MEMBER_MOVED(
-            Retry.NO,
-            "The same member ID joined the group on another stream."),
+    MEMBER_MOVED(Retry.NO, "The same member ID joined the group on another stream."),
     REBALANCE_TIMED_OUT(
             Retry.NO,
             "The member did not acknowledge the revocation of partitions within its rebalance"
@@ -278,9 +249,7 @@ public enum ErrorReason {
             "The member no longer owns the partitions in `rejected_partitions`, so their offsets"
                     + " were not committed. The offsets of the other partitions were committed.",
             "No action is needed."),
-    INSTANCE_ID_IN_USE(
-            Retry.NO,
-            "A live member of the group already has this group instance ID."),
+    INSTANCE_ID_IN_USE(Retry.NO, "A live member of the group already has this group instance ID."),
     GROUP_FILTER_MISMATCH(
             Retry.NO,
             "The member does not apply the `filter` in the group's configuration, so"
@@ -316,17 +285,14 @@ public enum ErrorReason {
             Retry.NO,
             "The schema is malformed, has an unknown reference, or exceeds a limit on"
                     + " size or complexity."),
-    INCOMPATIBLE_SCHEMA(
-            Retry.NO,
-            "The schema violates the subject's compatibility level."),
+    INCOMPATIBLE_SCHEMA(Retry.NO, "The schema violates the subject's compatibility level."),
     SCHEMA_CONFLICT(
             Retry.NO,
             "The registry's state forbids the change. For example, the subject is"
                     + " read-only, another schema refers to the version, or an imported ID"
                     + " belongs to another schema."),
     SCHEMA_REGISTRY_FULL(
-            Retry.NO,
-            "The schema registry, or the caller's share of it, has reached a limit."),
+            Retry.NO, "The schema registry, or the caller's share of it, has reached a limit."),
     SCHEMA_REGISTRY_UNAVAILABLE(
             Retry.YES,
             "The schema registry cannot be reached or is loading its state. A batch"
@@ -356,11 +322,8 @@ public enum ErrorReason {
             "The principal is not authorized for this operation. The error is the same whether or"
                     + " not the resource exists."),
     IDLE_STREAM(
-            Retry.YES,
-            "The node closed a stream that was idle for longer than `stream_idle_ms`."),
-    NODE_NOT_READY(
-            Retry.YES,
-            "The node is starting."),
+            Retry.YES, "The node closed a stream that was idle for longer than `stream_idle_ms`."),
+    NODE_NOT_READY(Retry.YES, "The node is starting."),
     NODE_STOPPING(
             Retry.YES,
             "The node is shutting down and accepts no new requests.",
@@ -375,9 +338,7 @@ public enum ErrorReason {
                     + " not processed.",
             "Configure the proxy to use HTTP/2. If it offers both versions over TLS, set"
                     + " `client.tls.prefer.http2=true` on the nodes."),
-    UNSUPPORTED(
-            Retry.NO,
-            "This version of Weir does not support the operation."),
+    UNSUPPORTED(Retry.NO, "This version of Weir does not support the operation."),
     INTERNAL_ERROR(
             Retry.NO,
             "An unexpected error occurred on the node. Its log has the details.",

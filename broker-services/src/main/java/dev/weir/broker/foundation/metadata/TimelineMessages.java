@@ -10,7 +10,7 @@ public final class TimelineMessages {
 
     /// Refers to the procedures for all of these cases.
     public static final String RUNBOOK =
-            "see 'The metadata does not continue a node's timeline' in docs/guides/runbook.md";
+            "see docs/guides/recovery.md#the-metadata-does-not-continue-a-nodes-timeline";
 
     private TimelineMessages() {}
 

@@ -3,8 +3,7 @@ package dev.weir.broker.foundation.metrics;
 
 import java.util.Locale;
 
-/// The reason why a listener refused or closed a connection. `docs/reference/tls.md` describes
-/// each.
+/// The reason why a listener refused or closed a connection.
 public enum RefusalCause {
     PLAINTEXT("it does not use TLS, which this listener requires"),
     TLS_NOT_ENABLED("it uses TLS, but tls.dir is not set on this node"),

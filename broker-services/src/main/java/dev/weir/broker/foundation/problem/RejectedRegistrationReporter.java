@@ -39,8 +39,9 @@ public final class RejectedRegistrationReporter {
                         HealthCode.REGISTRATION_REJECTED,
                         "the controller rejected a registration: "
                                 + rejection.rejection().message(),
-                        "The running node is unaffected. See 'A node is refused as a duplicate' in"
-                                + " docs/guides/runbook.md. This finding ends "
+                        "The running node is unaffected. See"
+                                + " docs/guides/recovery.md#a-node-is-refused-as-a-duplicate. This"
+                                + " finding ends "
                                 + REPORTED_MINUTES
                                 + " minutes after the last attempt."));
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /// The transaction service: it authorizes requests, routes them to their coordinator, runs this
 /// node's coordinators, and connects them with the partitions and groups in their transactions. See
-/// `docs/internals/transactions.md`.
+/// `docs/internals/coordinators.md`.
 @NullMarked
 package dev.weir.broker.service.transaction;
 

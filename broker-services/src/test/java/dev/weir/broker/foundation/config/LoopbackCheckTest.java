@@ -18,6 +18,8 @@ class LoopbackCheckTest {
     /// An address that is reserved for documentation (RFC 5737), so it is never a local address.
     private static final String REMOTE = "203.0.113.7";
 
+    /// `internal.listen.address` is a loopback address, but the voters are on other machines
+    /// (Redpanda #12395).
     @Test
     void rejectsDefaultInternalAddressBesideARemoteVoter() {
         assertThatThrownBy(() -> check("quorum.voters", voter(REMOTE)))

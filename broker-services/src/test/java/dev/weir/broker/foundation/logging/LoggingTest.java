@@ -187,6 +187,8 @@ class LoggingTest {
         assertThat(json.getAsJsonArray("stack").get(0).getAsString()).endsWith(EVIL);
     }
 
+    /// Messages are logged twice when `java.util.logging` is bridged to SLF4J
+    /// (hazelcast/hazelcast-jet 1977).
     @Test
     void appliesConfiguredLevelsAndQuietsLibraries() {
         Logging.start(
@@ -246,6 +248,8 @@ class LoggingTest {
         assertThat(Logging.droppedLines()).isBetween(75L, 99L);
     }
 
+    /// The process that reads the node's log output restarts, such as journald, or the disk for
+    /// that output is temporarily full (influxdata/influxdb 9210).
     @Test
     void loggingResumesAfterFailedWrites() {
         var output = new FaultyOutput();

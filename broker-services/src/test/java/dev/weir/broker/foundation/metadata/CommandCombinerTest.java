@@ -41,6 +41,8 @@ class CommandCombinerTest {
     private final List<Runnable> timers = new ArrayList<>();
     private final CommandCombiner combiner = new CommandCombiner(timers::add);
 
+    /// One request creates more topics than fit a metadata batch, and fails as a whole:
+    /// <https://github.com/apache/kafka/pull/23396>
     @Test
     void sendsARequestAsOneCommandAndRepeatsThePartsThatDidNotFit() throws Exception {
         var outcomes = together(delete("a"), delete("b"), delete("c"));

@@ -57,6 +57,8 @@ class AclAuthorizerTest {
         return authorizer.allowsAnyTopic(ALICE, WRITE, Stream.empty());
     }
 
+    /// ACLs are switched on before any exists, and lock out the nodes themselves
+    /// (bitnami/containers 23237).
     @Test
     void nodeWithoutMetadataAllowsOnlyNodesAndSuperUsers() {
         var empty =
@@ -117,6 +119,8 @@ class AclAuthorizerTest {
         assertThat(onTopic("pay-1")).isEmpty();
     }
 
+    /// A prefixed ACL is ignored, because another prefix sorts between it and the topic's name
+    /// (apache/kafka 12695).
     @Test
     void prefixIsNotShadowedByOtherPrefixesThatSortBetweenItAndTheName() {
         acls =
@@ -220,7 +224,7 @@ class AclAuthorizerTest {
         assertThat(access.permissionsVersion(ALICE)).isNotEqualTo(version);
     }
 
-    /// Scanning would take 7,000 comparisons for each topic.
+    /// Scanning would take 7,000 comparisons for each topic. Reported in apache/kafka 22826.
     @Test
     void workForATopicDoesNotGrowWithTheAclsOfOtherUsersResourcesOrHosts() {
         for (var format :

@@ -40,6 +40,8 @@ class ConsumeFilterTest {
         fixture.groupFilter = "value.n < 2";
     }
 
+    /// A subscription's lag grows while no record matches its filter:
+    /// <https://github.com/allegro/hermes/issues/515>
     @Test
     void commitsWithoutDeliveryIfNothingMatches() {
         append(OTHER, "{}", "{\"n\":null}");

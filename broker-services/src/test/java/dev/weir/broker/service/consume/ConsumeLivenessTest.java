@@ -61,6 +61,8 @@ class ConsumeLivenessTest {
         assertThat(backend.hasLeftPermanently).isTrue();
     }
 
+    /// A handler needs ten minutes for one record, so its consumer is removed and gets the record
+    /// again: <https://github.com/tulios/kafkajs/issues/1083>
     @Test
     void tenMinuteDeliveryWithHeartbeatsIsCommittedOnce() {
         backend.append(P0, 1);

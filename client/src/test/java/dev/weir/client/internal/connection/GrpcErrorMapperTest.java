@@ -18,6 +18,8 @@ class GrpcErrorMapperTest {
                 Status.RESOURCE_EXHAUSTED.withDescription(description).asRuntimeException());
     }
 
+    /// An unknown error code makes a client throw `IllegalArgumentException`
+    /// (firebase/firebase-admin-java 977).
     @Test
     void keepsUnknownReasonAndToleratesUnknownCode() {
         var info = ErrorInfo.newBuilder().setDomain("weir").setReason("NEW_REASON").build();

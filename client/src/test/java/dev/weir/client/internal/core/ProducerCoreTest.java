@@ -268,6 +268,8 @@ class ProducerCoreTest {
                 .containsExactly(new InitProducerId<>(new ProducerIdAndEpoch(9, (short) 1)));
     }
 
+    /// A request for a producer id is rejected once, and the producer has to be recreated
+    /// (KAFKA-13668).
     @Test
     void rejectedProducerIdFailsWaitingBatchesButNotLaterOnes() {
         submit(batch(1));

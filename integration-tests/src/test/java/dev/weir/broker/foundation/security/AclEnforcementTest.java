@@ -141,6 +141,8 @@ class AclEnforcementTest {
         return result.succeeded() + result.err();
     }
 
+    /// A `KafkaProducer` with default settings fails with a cluster authorization error, although
+    /// it may write to its topic (apache/kafka 12260).
     @ParameterizedTest
     @CsvSource({"classic,1", "consumer,3"})
     void kafkaClientsWorkUntilTheirPermissionIsRevoked(String protocol, int nodeId)
@@ -221,6 +223,8 @@ class AclEnforcementTest {
                 .sum();
     }
 
+    /// `READ` on the topics `foo*` also lets a user create the groups `foo*`
+    /// (redpanda-data/redpanda 1579).
     @Test
     void permissionOnTopicsDoesNotAllowJoiningAGroup() {
         cluster.createTopics("pay-topic");

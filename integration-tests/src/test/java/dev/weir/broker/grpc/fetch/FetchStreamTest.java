@@ -150,6 +150,8 @@ class FetchStreamTest {
         stream.complete();
     }
 
+    /// A subscriber loses its permission and keeps receiving messages, because only subscribing is
+    /// authorized: <https://github.com/deepstreamIO/deepstream.io/issues/718>
     @Test
     void revokedPermissionEndsOpenSubscription() {
         var topic = client.createTopic("revoked", 1);

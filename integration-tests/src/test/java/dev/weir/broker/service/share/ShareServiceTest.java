@@ -221,7 +221,7 @@ class ShareServiceTest {
         }
     }
 
-    /// Covers KAFKA-20742.
+    /// Covers KAFKA-20742. <https://github.com/apache/kafka/pull/22714>
     @Test
     @Tag("long")
     void addedPartitionIsReadFromItsStart() {
@@ -239,7 +239,7 @@ class ShareServiceTest {
         }
     }
 
-    /// Covers KAFKA-17351.
+    /// Covers KAFKA-17351. <https://github.com/apache/kafka/pull/19010>
     @Test
     @Tag("long")
     void releasedRecordThatCompactionRemovesIsFinished() {

@@ -110,6 +110,8 @@ class TransactionClusterTest {
         assertThat(listed).extracting(TransactionDescription::getCoordinator).contains(1, 2, 3);
     }
 
+    /// A reassignment demotes a transaction coordinator and removes its replica at once, and the
+    /// old coordinator keeps its state (apache/kafka 7963).
     @Test
     void openTransactionsSurviveReassignmentAndDecommissionOfCoordinatorAndParticipant() {
         cluster.createTopic("moved", 2);

@@ -284,6 +284,8 @@ class TransactionServiceTest {
         }
     }
 
+    /// Many transactional ids expire at once, and their tombstones exceed the batch size limit
+    /// (apache/kafka 11098).
     @Test
     @Tag("long")
     void idsExpireTogetherAlthoughTheirTombstonesExceedOneBatch(@TempDir Path directory) {

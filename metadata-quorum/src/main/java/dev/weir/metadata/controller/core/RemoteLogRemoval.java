@@ -18,6 +18,8 @@ import java.util.List;
 
 /// Computes the records that give up a topic's remote logs. They are part of the batch that deletes
 /// the topic or disables its tiering, so no object is ever without a pointer or a tombstone.
+///
+/// A tombstone counts against its owner's share of topic configuration, which bounds their number.
 final class RemoteLogRemoval {
 
     private RemoteLogRemoval() {}

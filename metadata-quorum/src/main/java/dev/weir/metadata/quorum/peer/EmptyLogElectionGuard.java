@@ -74,7 +74,7 @@ public final class EmptyLogElectionGuard {
                         + " voter. The cluster will not start with empty metadata. This node's"
                         + " discarded log is kept in "
                         + directory.resolve(PREFIX + "TIME")
-                        + "; restore one voter as in 'Every voter has discarded its history' in"
-                        + " docs/guides/runbook.md");
+                        + "; restore one voter as in"
+                        + " docs/guides/recovery.md#every-voter-has-discarded-its-history");
     }
 }

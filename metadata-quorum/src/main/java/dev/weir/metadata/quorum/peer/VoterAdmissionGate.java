@@ -66,7 +66,7 @@ public final class VoterAdmissionGate implements AutoCloseable {
     /// The instructions for operators that accompany a report of diverged logs.
     public static final String DIVERGENCE_REMEDY =
             "Both histories are kept until you choose one with 'weir discard-history'; see"
-                    + " 'Metadata logs have diverged' in docs/guides/runbook.md";
+                    + " docs/guides/recovery.md#metadata-has-diverged";
 
     private static final Logger LOG = LoggerFactory.getLogger(VoterAdmissionGate.class);
 

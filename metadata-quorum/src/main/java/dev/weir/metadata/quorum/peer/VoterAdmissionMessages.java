@@ -71,8 +71,8 @@ final class VoterAdmissionMessages {
             case Blocker.Stale(var awaited) ->
                     "this voter's disk is stale. It does not vote until it has a response from "
                             + nodes(awaited)
-                            + ", which may have newer metadata; see 'A voter has a stale disk' in"
-                            + " docs/guides/runbook.md";
+                            + ", which may have newer metadata; see"
+                            + " docs/guides/recovery.md#a-voter-has-a-stale-disk";
             case Blocker.NotReached(var voters) when hasJustStarted ->
                     "waiting for " + nodes(voters) + " to connect to this voter";
             case Blocker.NotReached(var voters) ->
@@ -87,8 +87,8 @@ final class VoterAdmissionMessages {
 
     static String duplicate(String self, String address) {
         return ("node.id=%d is in use by the voter that runs at %s, so this node does not join."
-                        + " Stop this node; see 'A node is refused as a duplicate' in"
-                        + " docs/guides/runbook.md")
+                        + " Stop this node; see"
+                        + " docs/guides/recovery.md#a-node-is-refused-as-a-duplicate")
                 .formatted(nodeId(self), address);
     }
 

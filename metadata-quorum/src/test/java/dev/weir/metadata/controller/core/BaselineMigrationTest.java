@@ -50,6 +50,7 @@ class BaselineMigrationTest {
     }
 
     /// The first batch is the activation, and the second is the migration.
+    /// <https://github.com/farcasterxyz/snapchain/issues/987>
     @ParameterizedTest
     @CsvSource({"0, 0", "0, 1", "1, 0", "1, 1", "1, 2", "2, 0", "2, 1"})
     void nextControllerCompletesAMigrationThatCrashesHaveInterrupted(int first, int second) {

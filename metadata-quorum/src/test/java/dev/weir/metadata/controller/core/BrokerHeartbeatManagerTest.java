@@ -294,6 +294,7 @@ class BrokerHeartbeatManagerTest {
         assertThat(sessions.unfitBrokers(BROKERS)).isEmpty();
     }
 
+    /// A broker runs full garbage collections in an endless loop (camunda#4664).
     @Test
     void demotesGcOverloadedBrokerUntilItRecovers() {
         heartbeat(2, GcPressure.NORMAL);

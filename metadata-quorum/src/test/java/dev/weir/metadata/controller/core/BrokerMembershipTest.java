@@ -118,6 +118,8 @@ class BrokerMembershipTest {
                 .contains(Code.BROKER_IN_USE);
     }
 
+    /// A decommissioned node is still listed days later:
+    /// <https://github.com/redpanda-data/redpanda/issues/6846>
     @Test
     void decommissionedNodeIsRemovedWhenItStopsAndReturnsOnlyWithANewDirectory() {
         var log = ControllerHarness.withBrokers(2);

@@ -66,6 +66,9 @@ class CombinedCommandDeciderTest {
                 .hasSize(2);
     }
 
+    /// A huge request causes a controller failover, or its partition counts overflow the check
+    /// against that: <https://github.com/apache/kafka/pull/13742>
+    /// <https://github.com/apache/kafka/pull/22722>
     @Test
     void hugePartitionCountsAreRejectedWithoutAffectingTheController() {
         var huge = createTopic("huge", Integer.MAX_VALUE, 3);

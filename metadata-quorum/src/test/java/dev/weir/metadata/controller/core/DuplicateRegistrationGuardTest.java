@@ -86,6 +86,7 @@ class DuplicateRegistrationGuardTest {
         assertThat(log.reply(id)).containsInstanceOf(Committed.class);
     }
 
+    /// A node restarts before its previous session has expired (KAFKA-19047, KAFKA-19130).
     @Test
     void admitsRestartAtOnceWhenANewControllerFindsItAtTheOldAddress() {
         changeController();

@@ -127,6 +127,8 @@ class ExplicitAssignmentTest {
         assertInvalid(grow(2, List.of(List.of(1))), "partition 1: 1 node(s) are listed");
     }
 
+    /// The replication factor is wrong during a reassignment:
+    /// <https://github.com/yahoo/CMAK/issues/75>
     @Test
     void addedPartitionsIgnoreTheExtraReplicasOfARunningReassignment() {
         apply(create(List.of(List.of(1, 2))));

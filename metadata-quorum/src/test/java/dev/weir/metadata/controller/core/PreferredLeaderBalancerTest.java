@@ -33,6 +33,8 @@ class PreferredLeaderBalancerTest {
 
     private final PreferredLeaderBalancer balancer = new PreferredLeaderBalancer();
 
+    /// The periodic leader check stalls the controller of a large, balanced cluster for a second:
+    /// <https://github.com/redpanda-data/redpanda/issues/4172>
     @Test
     void checkOfABalancedClusterReadsNoPartition() {
         var balanced =

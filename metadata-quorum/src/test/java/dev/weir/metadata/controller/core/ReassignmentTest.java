@@ -203,6 +203,8 @@ class ReassignmentTest {
                 nodeId, new TreeMap<>(Map.of(P0, p0(image).partitionEpoch())));
     }
 
+    /// An unhealthy replica that stays blocks completion:
+    /// <https://github.com/apache/kafka/pull/21114>
     @Test
     void doesNotWaitForAStayingReplicaWhoseDiskIsFull() {
         reassign(1, 2, 4);

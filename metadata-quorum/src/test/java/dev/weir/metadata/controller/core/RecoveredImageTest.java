@@ -44,6 +44,7 @@ class RecoveredImageTest {
 
     private final ControllerHarness before = ControllerHarness.withBrokers(3);
 
+    /// Revisions go backwards after a recovery: <https://github.com/etcd-io/website/pull/818>
     @Test
     void reusesNothingOfChangesThatOnlyLostVotersHad() {
         var survivor = createTopic();

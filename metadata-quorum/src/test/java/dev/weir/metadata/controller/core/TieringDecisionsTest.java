@@ -237,6 +237,8 @@ class TieringDecisionsTest {
                                         && each.maxVersion() == RemoteLogTombstone.ALL_VERSIONS);
     }
 
+    /// Tiered storage is turned off for the cluster while topics use it:
+    /// <https://github.com/apache/kafka/pull/14161>
     @Test
     void locationIsFixedUntilTheLastTombstoneIsRemoved() {
         assertThat(error(set(CLUSTER, "remote.storage.url"))).contains("orders");
@@ -262,6 +264,8 @@ class TieringDecisionsTest {
         assertThat(error(set(ORDERS, ENABLE))).contains("set remote.storage.url");
     }
 
+    /// Uploads are disabled while the local retention is shorter than the total one:
+    /// <https://github.com/apache/kafka/pull/16765>
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -296,6 +300,7 @@ class TieringDecisionsTest {
         assertThat(error(set(ORDERS, ENABLE))).contains("cleanup.policy");
     }
 
+    /// A tiered topic has an empty `cleanup.policy`: <https://github.com/apache/kafka/pull/20334>
     @Test
     void emptyCleanupPolicyKeepsAllRecordsAndStillFreesTheDisks() {
         apply(set(ORDERS, "cleanup.policy= local.retention.ms=5000"));

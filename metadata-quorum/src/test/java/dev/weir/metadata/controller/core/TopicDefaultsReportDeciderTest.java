@@ -89,6 +89,7 @@ class TopicDefaultsReportDeciderTest {
                 .isTrue();
     }
 
+    /// A node restarts with a different retention in its configuration file (Pulsar 14567).
     @Test
     void restartedAndLaterNodesChangeNothing() {
         bootstrapCluster(Map.of(RETENTION, "5000"));

@@ -19,7 +19,7 @@ import java.util.SequencedMap;
 
 /// Implements a partition leader's side of the transaction protocol, for one leader epoch. It
 /// admits transactional writes, and ends transactions as their coordinator decides. See
-/// `docs/internals/transactions.md`.
+/// `docs/internals/coordinators.md`.
 ///
 /// A write waits until the coordinator has sent a *grant*, which permits writes with exactly that
 /// producer id and epoch. While a transaction is open, the participant keeps asking the coordinator

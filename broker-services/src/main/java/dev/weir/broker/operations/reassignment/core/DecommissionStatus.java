@@ -135,7 +135,7 @@ public record DecommissionStatus(
                 assigned.stream().filter(id -> dependsOnlyOn(usage.state(id), nodeId)).toList();
         if (!onlyCopies.isEmpty()) {
             return Optional.of(
-                    "%s and has the only complete copy of %s; start the node, or give up the data (docs/guides/scaling.md)"
+                    "%s and has the only complete copy of %s; start the node, or give up the data (docs/guides/operations.md#decommission-a-node)"
                             .formatted(
                                     ReassignmentText.unavailableNode(usage, nodeId),
                                     ReassignmentText.partitions(usage, onlyCopies)));

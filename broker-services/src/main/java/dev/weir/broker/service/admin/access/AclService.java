@@ -201,7 +201,7 @@ public final class AclService {
                     : Optional.of(
                             "the node has no tls.dir, so it enforces only ACLs that deny User:* on"
                                     + " resources other than the cluster; see"
-                                    + " docs/guides/securing-a-running-cluster.md");
+                                    + " docs/guides/security.md#secure-a-running-cluster");
         }
         var user = acl.principal().substring(Acl.USER_PREFIX.length());
         return user.contains("=") && commands.image().security().credentialsOf(user).isEmpty()

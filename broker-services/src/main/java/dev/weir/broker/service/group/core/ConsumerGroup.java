@@ -34,6 +34,9 @@ import java.util.function.Supplier;
 /// **Invariant:** a partition has one owner at a time, and commits from an earlier period of
 /// ownership are rejected. See [PersistentGroupState] and [OwnershipEpochs].
 ///
+/// A static member may restart with the other protocol, but a connected gRPC member is never
+/// replaced.
+///
 /// Not thread-safe: driven by its [Group].
 final class ConsumerGroup {
 

@@ -32,6 +32,9 @@ import java.util.function.UnaryOperator;
 /// The members use server-side assignment ([ConsumerGroup]) or Kafka's classic protocol
 /// ([ClassicGroup]). While there are both kinds, the coordinator assigns the partitions of all.
 ///
+/// A Kafka member with the current generation may commit any partition. A transaction whose Kafka
+/// member is gone is aborted one second after something waits for it.
+///
 /// Not thread-safe: driven by its [GroupCoordinatorShard].
 final class Group {
 

@@ -33,7 +33,7 @@ import java.util.stream.StreamSupport;
 /// [TransactionalIdTable].
 ///
 /// The protocol follows KIP-98, KIP-360 and KIP-890, but writes only one record per transaction.
-/// See `docs/internals/transactions.md`.
+/// See `docs/internals/coordinators.md`.
 public final class TransactionShard
         implements CoordinatorShard<TransactionEvent, TransactionEffect, TransactionRecord> {
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// The deterministic state machine of the transaction coordinator. See
-/// `docs/internals/transactions.md`.
+/// `docs/internals/coordinators.md`.
 @NullMarked
 package dev.weir.broker.service.transaction.core;
 

@@ -85,6 +85,8 @@ class OwnerTaskLimiterTest {
         assertThat(started.get()).isEqualTo("last");
     }
 
+    /// A request that times out starts no waiting one, and one that fails frees its place twice:
+    /// <https://github.com/apache/pulsar/pull/26143>
     @Test
     void taskThatTimesOutPassesItsPlaceOnExactlyOnce() throws Exception {
         var limiter = new OwnerTaskLimiter(1);

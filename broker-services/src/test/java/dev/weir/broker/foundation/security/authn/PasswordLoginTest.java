@@ -103,6 +103,8 @@ class PasswordLoginTest {
                 .isEqualTo("INVALID_PASSWORD");
     }
 
+    /// After an upgrade to Kafka 4, librdkafka before 2.6.1 fails SCRAM with "invalid credentials",
+    /// because it repeats its nonce (milvus #52666, librdkafka #4895).
     @Test
     void scramAcceptsTheRepeatedNonceOfOldLibrdkafkaAndNoOther() throws Exception {
         assertThat(scram("alice", "secret", nonce -> NONCE + nonce)).isEqualTo("alice");

@@ -162,6 +162,8 @@ class TokenLoginTest {
                         1 + (int) Duration.ofNanos(System.nanoTime() - startNs).toSeconds());
     }
 
+    /// The issuer replaces a key and keeps its id, and all new tokens are refused (quack-oauth
+    /// #15).
     @Test
     void keyReplacedUnderTheSameIdIsFetched() throws Exception {
         assertThat(bearer(sign(key, claims()))).isEqualTo("alice");
@@ -171,6 +173,7 @@ class TokenLoginTest {
         assertThat(bearer(sign(replaced, claims()))).isEqualTo("alice");
     }
 
+    /// A broker does not start while the token issuer is down (strimzi-kafka-oauth #174).
     @Test
     void issuerThatIsDownAtFirstCausesATemporaryFailure() throws Exception {
         published = List.of();

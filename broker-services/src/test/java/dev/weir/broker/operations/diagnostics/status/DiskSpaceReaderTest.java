@@ -16,6 +16,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /// Tests that a hung file system does not block [DiskSpaceReader].
 class DiskSpaceReaderTest {
 
+    /// A disk hangs, and the statistics API hangs with it (Elasticsearch #40326, #52616).
     @Test
     void hungFileSystemIsUnknownAndOccupiesOneThread() {
         var hang = new CompletableFuture<Directory>();

@@ -245,6 +245,7 @@ class ReassignmentPlannerTest {
     }
 
     /// KAFKA-19048: Kafka's generator ignores the current assignment, and so copies most replicas.
+    /// <https://github.com/apache/kafka/pull/19858>
     @Test
     void balanceCopiesOnlyTheNewNodesShare() {
         var cluster =
@@ -372,6 +373,7 @@ class ReassignmentPlannerTest {
     }
 
     /// Cruise Control issue 253: after a removal was stopped half-way, every later plan failed.
+    /// <https://github.com/linkedin/cruise-control/issues/253>
     @Test
     void balanceAfterAnUnfinishedDecommissionNamesWhatItCannotKeep() {
         var cluster = racks("abca").topic("t", GB, "124 241 123 231").leaving(3);
@@ -407,6 +409,7 @@ class ReassignmentPlannerTest {
     }
 
     /// Cruise Control issue 141: no proposal moved replicas away from a dead broker.
+    /// <https://github.com/linkedin/cruise-control/issues/141>
     @Test
     void decommissionOfADeadNodeCopiesFromTheOtherReplicas() {
         var cluster = ClusterModel.ofNodes(4).topic("t", GB, "123").down(1, 60_000);
@@ -449,6 +452,7 @@ class ReassignmentPlannerTest {
     }
 
     /// CubeFS issue 3498: decommissioning two replicas of a partition at once made both fail.
+    /// <https://github.com/cubefs/cubefs/issues/3498>
     @Test
     void concurrentDecommissionsOfTwoReplicasLeadToOneTarget() {
         var cluster = ClusterModel.ofNodes(5).topic("t", GB, "123").leaving(2);

@@ -357,7 +357,7 @@ class CoordinatorRuntimeTest {
         assertThat(add(0).received).containsExactly(3L);
     }
 
-    /// KAFKA-18484.
+    /// KAFKA-18484. <https://github.com/apache/kafka/pull/18661>
     @Test
     void exceptionDuringUnloadDoesNotLeaveOtherCallsWaiting() {
         createTopic();
@@ -382,7 +382,7 @@ class CoordinatorRuntimeTest {
         assertThat(shards.getFirst().closeCount()).isOne();
     }
 
-    /// KAFKA-9065.
+    /// KAFKA-9065. <https://github.com/apache/kafka/pull/7554>
     @Test
     void replayEndsWhenLastOffsetsHaveNoBatch() {
         store(7, 0);
@@ -393,7 +393,7 @@ class CoordinatorRuntimeTest {
         assertThat(add(0).received).containsExactly(7L);
     }
 
-    /// AutoMQ 978.
+    /// AutoMQ 978. <https://github.com/AutoMQ/automq/issues/978>
     @Test
     void exceptionDuringReplayIsRetriedOncePerSecond() {
         store(7, 0);
@@ -410,7 +410,7 @@ class CoordinatorRuntimeTest {
         assertThat(add(0).received).containsExactly(7L);
     }
 
-    /// KAFKA-17058.
+    /// KAFKA-17058. <https://github.com/apache/kafka/pull/16498>
     @Test
     void recordsAreSplitToFitLoweredBatchLimit() {
         environment.maxBatchBytes = 120;

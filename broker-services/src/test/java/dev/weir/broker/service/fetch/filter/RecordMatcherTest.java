@@ -216,6 +216,8 @@ class RecordMatcherTest {
         }
     }
 
+    /// A filter that compares a field with `null` finds nothing:
+    /// <https://github.com/kafbat/kafka-ui/issues/630>
     @Test
     void distinguishesNullFromMissingField() {
         assertThat(test(EXPRESSION, "value.a == null", "{\"a\":null}")).isEqualTo(Result.MATCH);
@@ -226,6 +228,8 @@ class RecordMatcherTest {
         assertThat(test(EXPRESSION, "value_text == null", null)).isEqualTo(Result.MATCH);
     }
 
+    /// A header without a value causes an exception, or is hidden:
+    /// <https://github.com/tchiotludo/akhq/issues/56>
     @Test
     void findsHeaderWithoutValue() {
         assertThat(test(EXPRESSION, "header.flag == null && header.flag != ''", ORDER))

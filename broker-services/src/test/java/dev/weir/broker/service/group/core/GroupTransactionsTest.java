@@ -363,6 +363,8 @@ class GroupTransactionsTest {
 
     // ---- members
 
+    /// A member keeps a partition while its epoch rises, and its transaction is refused for the
+    /// older epoch (kafka-flow 854, KAFKA-19779).
     @Test
     void olderEpochIsAcceptedForAKeptPartitionButNotForOneThatMoved() {
         groups.heartbeat("a", 0, List.of(), "t");
@@ -458,6 +460,8 @@ class GroupTransactionsTest {
         assertThat(committed()).isEqualTo(Map.of(T0, 5L));
     }
 
+    /// A transaction commits while its group rebalances, and its offsets stay unstable for ever
+    /// (redpanda 5543).
     @Test
     void classicTransactionSurvivesARebalanceAndCommitsDuringIt() {
         producer.send(joinClassic("c1"), T0, 5);
@@ -581,6 +585,8 @@ class GroupTransactionsTest {
         assertThat(fetched(fetch).offsets().get(T0).offset()).isEqualTo(5);
     }
 
+    /// A plain commit, the expiry of offsets and a coordinator restart fall between a transaction's
+    /// offsets and its commit (redpanda 31483).
     @Test
     void plainCommitAfterAPendingOffsetWinsAcrossExpiryAndFailovers() {
         producer.send(NO_MEMBER, T0, 5);
@@ -790,6 +796,7 @@ class GroupTransactionsTest {
 
     // ---- expiry, deleted topics and memory
 
+    /// A group that has only pending offsets is deleted as expired (KAFKA-19163).
     @Test
     void groupWithOnlyPendingOffsetsDoesNotExpire() {
         long stream = groups.join("t");
@@ -803,6 +810,8 @@ class GroupTransactionsTest {
         assertThat(committed()).isEqualTo(Map.of(T0, 5L));
     }
 
+    /// Pending offsets are deleted, and the group counts their transaction as open for ever
+    /// (KAFKA-19164).
     @Test
     void topicDeletedDuringATransactionLeavesNothingBehind() {
         var memory = new GroupMemoryBudget(Long.MAX_VALUE);

@@ -215,6 +215,8 @@ class HeartbeatMembersTest {
         assertThat(groups.snapshot().isReconciling()).isFalse();
     }
 
+    /// A heartbeat response or an acknowledgement is lost during a rebalance with
+    /// `group.protocol=consumer` (KAFKA-17170).
     @Test
     void lostAssignmentIsRepeatedBeforeItIsRevoked() {
         shareTwoPartitions();

@@ -29,6 +29,8 @@ class PatternPermissionsTest {
         group.mayDescribe = NO_SECRETS;
     }
 
+    /// A consumer with a pattern is assigned topics that it may not describe, and a group
+    /// description names them: <https://github.com/apache/kafka/pull/18989>
     @Test
     void patternMatchesOnlyDescribableTopicsAlsoIfCreatedLater() {
         long member = group.joinMatching(".*");

@@ -52,6 +52,8 @@ class ShareDeliveryTest {
                 .hasSizeLessThan(40);
     }
 
+    /// One record of 500 crashes every worker, and all 500 reach the delivery limit:
+    /// <https://github.com/apache/kafka/pull/20837>
     @Test
     void recordThatCrashesEveryWorkerIsTheOnlyDeadLetter() {
         group.configure("share.retry.backoff.ms", 0);
@@ -75,6 +77,8 @@ class ShareDeliveryTest {
                         new ShareTask.DeadLetter(7, 5, "the delivery limit of 5 was reached"));
     }
 
+    /// A worker always closes without acknowledging, and the record is delivered forever:
+    /// <https://github.com/apache/kafka/pull/21092>
     @Test
     void closingWithoutAcknowledgementDoublesTheDelayUntilTheDeliveryLimit() {
         group.configure("share.delivery.count.limit", 5);
@@ -92,6 +96,8 @@ class ShareDeliveryTest {
         assertThat(group.state().totals()).isEqualTo(new Totals(0, 4, 0, 1, 0));
     }
 
+    /// One record of a batch takes several lock durations:
+    /// <https://github.com/apache/kafka/pull/20815>
     @Test
     void renewalKeepsOnlyTheRenewedRecord() {
         group.append(3, 1);
@@ -110,6 +116,8 @@ class ShareDeliveryTest {
         first.acknowledge(ACCEPT, 1, 1);
     }
 
+    /// Delayed records use up the limit on unacknowledged ones:
+    /// <https://github.com/nats-io/nats-server/issues/6093>
     @Test
     void delayedRecordsUseNoLocks() {
         group.configure("share.partition.max.record.locks", 100);
@@ -122,6 +130,8 @@ class ShareDeliveryTest {
         assertThat(first.acquire(300)).containsExactly(new AcquiredRange(100, 199, 1));
     }
 
+    /// A released record is overtaken by the next one with its key:
+    /// <https://github.com/apache/pulsar/issues/23480>
     @Test
     void delayedRecordBlocksItsKeyAcrossAFailover() {
         group.configure("share.ordering", "key");
@@ -139,6 +149,8 @@ class ShareDeliveryTest {
         assertThat(second.acquire(4)).containsExactly(new AcquiredRange(0, 0, 2));
     }
 
+    /// A new member receives nothing while another holds one key:
+    /// <https://github.com/apache/pulsar/issues/15705>
     @Test
     void newSessionGetsOtherKeysWhileOneIsHeld() {
         group.configure("share.ordering", "key");

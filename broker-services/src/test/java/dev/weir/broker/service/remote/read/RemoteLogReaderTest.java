@@ -256,6 +256,8 @@ class RemoteLogReaderTest {
         assertThat(result.aborted()).isEmpty();
     }
 
+    /// Compaction removed the requested offset before the topic was tiered:
+    /// <https://github.com/apache/kafka/pull/15060>
     @Test
     void continuesInTheNextObjectAfterAGapFromCompaction() {
         log.upload(List.of(batch(0, 0, 1)), List.of()).upload(List.of(batch(90, 0, 1)), List.of());
@@ -269,6 +271,8 @@ class RemoteLogReaderTest {
         assertThat(send(node.finish(log.read(1)))).isOne();
     }
 
+    /// A timestamp is looked up when the start offset is inside a page:
+    /// <https://github.com/redpanda-data/redpanda/pull/27952>
     @Test
     void findsUnorderedTimestampsLikeALinearSearch() {
         var random = new Random(1);
@@ -293,6 +297,8 @@ class RemoteLogReaderTest {
         }
     }
 
+    /// A timestamp after the last record is looked up:
+    /// <https://github.com/redpanda-data/redpanda/issues/16479>
     @Test
     void timestampLookupNeedsFourRequestsOrNoneAfterTheLastRecord() {
         log.upload(20, 4);

@@ -144,6 +144,8 @@ class SchemaShardTest {
         assertThat(register("a", "x")).isEqualTo(1);
     }
 
+    /// A permanently deleted schema cannot be registered after an import and compaction:
+    /// <https://github.com/confluentinc/schema-registry/issues/2430>
     @Test
     void deletedSchemaGetsAnUnusedIdAfterAnImportAndCompaction() throws IOException {
         register("a", "x");
@@ -162,6 +164,7 @@ class SchemaShardTest {
         assertThat(reader().details(new SchemaKey.Guid(guid)).usages()).hasSize(2);
     }
 
+    /// The same id is imported twice: <https://github.com/redpanda-data/redpanda/issues/26331>
     @Test
     void repeatedImportSucceedsAndLaterIdsAreHigher() {
         importAs("a", "x", 24);

@@ -70,6 +70,8 @@ class TransactionOwnersTest {
                 .isInstanceOf(TransactionResult.Done.class);
     }
 
+    /// The limit on transactional ids ends the oldest ones of all clients, and is off by default
+    /// (redpanda-data/redpanda 12424, 17575).
     @Test
     void onlyTheIdsOfTheLargestOwnerExpireEarly() {
         var _ = identity(ANNA, "anna");

@@ -48,6 +48,8 @@ class TransactionShardLimitsTest {
                 time);
     }
 
+    /// Flink takes a new transactional id for each checkpoint, until the broker runs out of memory
+    /// (redpanda-data/redpanda 12424).
     @Test
     void hundredThousandIdsFillTheShardUntilTheyHaveBeenIdleForAnHour() {
         int accepted = 0;
@@ -108,7 +110,7 @@ class TransactionShardLimitsTest {
         assertThat(init("new")).isInstanceOf(TransactionResult.Initialized.class);
     }
 
-    /// KAFKA-13099.
+    /// KAFKA-13099. <https://github.com/apache/kafka/pull/11098>
     @Test
     void idsThatExpireTogetherAreDeletedInSeveralAppends() {
         int step = IncrementalScan.MAX_IDS_PER_APPEND;
@@ -127,7 +129,7 @@ class TransactionShardLimitsTest {
         assertThat(shard.deadlineMs()).isEqualTo(Long.MAX_VALUE);
     }
 
-    /// Redpanda 9145.
+    /// Redpanda 9145. <https://github.com/redpanda-data/redpanda/issues/9145>
     @Test
     void idFromAClockThatWasAheadExpiresAfterItIsInitializedAgain() {
         time = new CoordinatorTimestamp(0, 100 * WEEK_MS);

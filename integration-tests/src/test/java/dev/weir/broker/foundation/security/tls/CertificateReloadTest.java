@@ -53,6 +53,8 @@ class CertificateReloadTest {
         node.close();
     }
 
+    /// A secret is renewed, but the process or one of its ports keeps the old certificate (vault
+    /// 10442, consul 7400).
     @Test
     void swappedLinkReachesNewConnectionsAndKeepsOpenOnes() throws Exception {
         try (var open = node.admin.open(node.port())) {
@@ -64,6 +66,7 @@ class CertificateReloadTest {
         }
     }
 
+    /// The key is replaced before the certificate (NVIDIA/nvcf 777).
     @Test
     void keyBeforeCertificateKeepsTheOldPairMeanwhile() throws Exception {
         var old = swapIn(node.authority.node(nextVersion(), 1));
@@ -80,6 +83,8 @@ class CertificateReloadTest {
         node.await(() -> node.metric("weir_tls_reload_failing") == 0);
     }
 
+    /// A client whose certificate is no longer acceptable gets in by resuming its TLS session
+    /// (apache/apisix 9525).
     @Test
     void clientOfADroppedAuthorityCannotResumeItsSession() throws Exception {
         var other = new TestCertificates();
@@ -104,6 +109,7 @@ class CertificateReloadTest {
         }
     }
 
+    /// Server certificates expire unnoticed, and all clients fail at once (koperator 396).
     @Test
     void expiringCertificateAppearsInMetricsAndHealthWithNodeAndDate() throws Exception {
         var end = Instant.now().plus(Duration.ofDays(20)).truncatedTo(ChronoUnit.SECONDS);

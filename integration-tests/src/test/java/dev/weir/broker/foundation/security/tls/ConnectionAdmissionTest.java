@@ -120,6 +120,7 @@ class ConnectionAdmissionTest {
         }
     }
 
+    /// Connections that never log in use up the connection limit (proxysql #1132).
     @Test
     void idleConnectionsOfEveryProtocolDoNotLockOutUsersOfTheSameAddress() throws Exception {
         var idle = new ArrayList<SSLSocket>();

@@ -208,6 +208,8 @@ class PeerTlsTest {
         return cause.join();
     }
 
+    /// One member uses TLS and another does not, and the only sign is a failed handshake
+    /// (etcd-io/website 604).
     @Test
     @Tag("long")
     void mismatchOfTlsAndPlaintextIsReportedOnBothSides() throws Exception {
@@ -399,6 +401,8 @@ class PeerTlsTest {
                 .isTrue();
     }
 
+    /// Members refuse each other, because their addresses are not among the names in their
+    /// certificates (etcd 8268).
     @Test
     @Tag("long")
     void nodeIsReachedAtAddressThatItsCertificateDoesNotName() {

@@ -150,6 +150,8 @@ class TlsListenerTest {
                 RefusalCause.PLAINTEXT, () -> assertThat(exchange(preface)).startsWith(0x15, 3));
     }
 
+    /// A Kafka client without TLS connects to a TLS port, and fails with `OutOfMemoryError`
+    /// (logstash-plugins/logstash-input-kafka 153).
     @Test
     void plaintextKafkaClientIsClosedWithoutBytesThatLookLikeAResponseLength() throws Exception {
         node.assertRefused(
@@ -246,6 +248,8 @@ class TlsListenerTest {
                 });
     }
 
+    /// A TLS client connects to a port without TLS, and the broker logs only an invalid size
+    /// (tulios/kafkajs 1643).
     @Test
     void tlsClientAtANodeWithoutTlsFailsAtOnceAndIsCounted() {
         try (var plain = TestCluster.singleNode(directory.resolve("plain"))) {

@@ -29,7 +29,7 @@ public final class PartitionLossFinding {
     public static final String RECOVERY_ADVICE =
             "if topics were tiered, first restore remote.storage.url and their retention and"
                     + " remote.storage.enable, or consumers will skip their uploaded records (see"
-                    + " docs/guides/disaster-recovery.md#tiered-topics); "
+                    + " docs/guides/recovery.md#tiered-topics); "
                     + acknowledgeAdvice(" --quorum-recovery");
 
     private PartitionLossFinding() {}

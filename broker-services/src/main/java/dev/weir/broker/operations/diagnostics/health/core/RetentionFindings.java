@@ -32,6 +32,8 @@ import java.util.stream.Stream;
 /// A consumer group without members may be abandoned, as may its offsets for a topic that the
 /// members no longer subscribe to. These cause only notices. The records of a share group are jobs,
 /// so their expiry is always a finding.
+///
+/// A jump in a group's commits goes unreported if the coordinator stops within seconds of it.
 final class RetentionFindings {
 
     /// Limits the length of the report if there are many abandoned groups.

@@ -457,6 +457,8 @@ class HealthEvaluatorTest {
         assertThat(health().findings()).isEmpty();
     }
 
+    /// The consumer of a topic without traffic is reported as stopped (Burrow #38,
+    /// kafka-lag-exporter #37).
     @Test
     void idleConsumersAtTheEndOfTheLogRaiseNoAlarm() {
         cluster.lastWriteMs = ClusterFactsBuilder.NOW_MS - 3 * DAY_MS;
@@ -468,6 +470,8 @@ class HealthEvaluatorTest {
         assertThat(health().detail()).contains("lag is unknown in some partitions: 1");
     }
 
+    /// A group changes its subscription, and its old topic is reported as lagging forever (Burrow
+    /// #504).
     @Test
     void ignoresOffsetsInATopicThatTheGroupNoLongerSubscribesTo() {
         cluster.group("moved-on", 2, false, 5 * DAY_MS, 5 * DAY_MS);

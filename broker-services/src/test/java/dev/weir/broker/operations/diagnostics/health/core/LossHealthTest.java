@@ -56,6 +56,8 @@ class LossHealthTest {
                         "2 partitions may have lost acknowledged records, secret-0 among them;");
     }
 
+    /// Health is good while an alarm blocks requests until an operator clears it:
+    /// <https://github.com/etcd-io/etcd/issues/11599>
     @Test
     void findingsSayWhatWaitsAndForWhichCommand() {
         assertThat(health().title()).startsWith("Some writes or reads may fail.");

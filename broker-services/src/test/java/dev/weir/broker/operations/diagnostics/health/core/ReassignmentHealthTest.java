@@ -52,6 +52,8 @@ class ReassignmentHealthTest {
                 .orElseThrow();
     }
 
+    /// Partitions that are being reassigned count as under-replicated:
+    /// <https://github.com/apache/kafka/pull/7361>
     @Test
     void runningReassignmentIsHealthyAndNotUnderReplicated() {
         reassignFrom3To4();
