@@ -14,6 +14,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 
 /// The `run capacity` benchmark, which finds the highest rate of an [EverydayLoad] at which the
 /// latency stays within a bound.
@@ -63,13 +65,22 @@ final class CapacityScenario implements Callable<Integer> {
             description = "The time at each rate. Default: ${DEFAULT-VALUE}.")
     private long seconds;
 
+    @Option(
+            names = "--attempts",
+            paramLabel = "N",
+            defaultValue = "1",
+            description =
+                    "The trials in which a rate must miss the bound. Use 2 if another process"
+                            + " flushes the file system regularly. Default: ${DEFAULT-VALUE}.")
+    private int attempts;
+
     private int topicCount;
 
     @Override
     public Integer call() {
-        if (seconds < 1 || warmUpSeconds < 0 || boundMs <= 0) {
+        if (seconds < 1 || warmUpSeconds < 0 || boundMs <= 0 || attempts < 1) {
             throw new ComparisonException(
-                    "use a positive --seconds and --p99-ms, and no negative warm-up");
+                    "use a positive --seconds, --attempts and --p99-ms, and no negative warm-up");
         }
         try (var session = new BenchmarkSession(common)) {
             var weir = session.startWeir(NODES);
@@ -90,7 +101,17 @@ final class CapacityScenario implements Callable<Integer> {
             session.print(result.table());
             session.print(List.of(weir.describe(), reference.describe()));
             Map<String, Object> parameters =
-                    Map.of("runs", common.runs, "load", load, "p99Ms", boundMs, "seconds", seconds);
+                    Map.of(
+                            "runs",
+                            common.runs,
+                            "load",
+                            load,
+                            "p99Ms",
+                            boundMs,
+                            "seconds",
+                            seconds,
+                            "attempts",
+                            attempts);
             session.printJson(runner.toMap("capacity", parameters, result));
         }
         return 0;
@@ -102,15 +123,17 @@ final class CapacityScenario implements Callable<Integer> {
         int highest;
         try (var clients = connect(system, topic, load)) {
             clients.warmUp(duration);
+            IntPredicate trial =
+                    rate -> {
+                        double p99Ms = clients.p99MsAt(rate, duration);
+                        session.progress("  %,d records/s: p99 %.0f ms", rate, p99Ms);
+                        return p99Ms < boundMs;
+                    };
             highest =
                     RateSearch.highest(
                             MIN_RATE,
                             FIRST_RATE,
-                            rate -> {
-                                double p99Ms = clients.p99MsAt(rate, duration);
-                                session.progress("  %,d records/s: p99 %.0f ms", rate, p99Ms);
-                                return p99Ms < boundMs;
-                            });
+                            rate -> IntStream.range(0, attempts).anyMatch(_ -> trial.test(rate)));
         }
         session.deleteTopic(system, topic);
         return highest;
