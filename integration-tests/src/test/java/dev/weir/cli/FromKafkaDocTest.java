@@ -60,7 +60,9 @@ class FromKafkaDocTest {
                 """
                         .formatted(address, FreePorts.next(), FreePorts.next()));
         var page = Files.readString(PAGE);
-        var table = page.substring(page.indexOf("## Commands"), page.indexOf("## Settings"));
+        var table =
+                page.substring(page.indexOf("## Commands"), page.indexOf("## Settings"))
+                        .replaceAll("(?m)^[^|\n].*", "");
         var commands = COMMAND.matcher(table).results().toList();
         assertThat(commands).hasSizeGreaterThan(20);
         var format = run(words("format --config weir.properties --new-cluster"));

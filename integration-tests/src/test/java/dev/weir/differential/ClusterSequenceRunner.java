@@ -23,6 +23,9 @@ import java.util.function.Consumer;
 /// the coordinators, so an immediate move would interrupt the other sequences at unpredictable
 /// points. To keep runs reproducible, the move waits until every unfinished sequence of the round
 /// has reached such a step.
+///
+/// A scenario must wait in both clusters for every asynchronous effect, such as a marker or an
+/// expiry, before it compares anything that depends on that effect.
 final class ClusterSequenceRunner {
 
     private static final int ROUND_SEQUENCES = 40;

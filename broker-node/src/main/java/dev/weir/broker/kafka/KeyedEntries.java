@@ -13,6 +13,10 @@ import org.apache.kafka.common.message.ProduceRequestData;
 ///
 /// Request handlers only iterate over these collections and append to them. To find entries by key,
 /// they use a map with `Comparable` keys, or [EntriesByKey].
+///
+/// A limit on similar keys, checked before parsing, was rejected: it would need a second parser,
+/// would not cover responses, and would refuse some ordinary requests. Kafka clients in the same
+/// JVM use Weir's version too, so it must keep the library's whole public API.
 public interface KeyedEntries {
 
     /// Returns whether Kafka's messages use Weir's implementation in this JVM.

@@ -23,6 +23,9 @@ import java.util.regex.Pattern;
 
 /// Serves Confluent's schema registry REST API at the client port, so that an application needs
 /// only a node's address as its `schema.registry.url`. Thread-safe.
+///
+/// Without TLS, HTTP/2 needs prior knowledge: a request with `Upgrade: h2c` is served over
+/// HTTP/1.1.
 public final class RestAdapter implements HttpApplication<HttpTransport> {
 
     /// The first segments of the API's paths. They include features that Weir lacks, because some

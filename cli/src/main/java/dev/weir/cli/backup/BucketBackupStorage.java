@@ -36,6 +36,9 @@ import java.util.stream.Stream;
 ///   token, which hides anything that an earlier writer stores afterwards.
 ///
 /// The plain file names of an uploaded backup directory are accepted too.
+///
+/// Readers take no lock. A verification or restore fails if a concurrent `create` removes expired
+/// records before they are read, so scheduled runs must be paused during a restore.
 final class BucketBackupStorage implements BackupStorage {
     /// A segment is held in memory, and extending one downloads it and uploads it again.
     private static final Tuning TUNING = new Tuning(8 << 20, 1 << 20, Duration.ofSeconds(10));

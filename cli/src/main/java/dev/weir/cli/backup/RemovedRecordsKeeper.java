@@ -27,6 +27,9 @@ import java.util.stream.Stream;
 /// The records are in a former version, such as `orders@removed`, which is the topic as it would be
 /// without the removal. Each run extends that version with the topic's new records, so a topic that
 /// is purged regularly still has only one. Not thread-safe.
+///
+/// A topic that an application purges all the time, such as a repartition topic of Kafka Streams,
+/// therefore holds a whole grace period of records in the backup, unless `--exclude` leaves it out.
 final class RemovedRecordsKeeper {
     static final Duration GRACE_PERIOD = Duration.ofDays(7);
 

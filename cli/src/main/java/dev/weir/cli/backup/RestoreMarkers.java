@@ -19,6 +19,9 @@ import java.util.stream.Collectors;
 /// [#GROUP]. The offset's metadata string holds the state of the restore. The cluster stores
 /// offsets by topic ID, so a topic that is deleted and created again does not inherit the marker.
 /// The group is deleted when its last marker is removed.
+///
+/// Markers expire like other offsets, so a restore cannot be resumed after `offsets.retention.ms`.
+/// Its topics must then be deleted and restored again.
 final class RestoreMarkers {
     static final String GROUP = "weir-backup-restore";
 

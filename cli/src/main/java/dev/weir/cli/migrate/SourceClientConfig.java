@@ -20,6 +20,8 @@ import java.util.Properties;
 /// The addresses of the source Kafka cluster and the settings for connecting to it. Kafka's client
 /// library interprets the settings, as it does for `--command-config` of Kafka's tools.
 ///
+/// The file may use the `config.providers` that Kafka includes, which keep passwords out of it.
+///
 /// @param bootstrap one or more broker addresses, which take the place of `bootstrap.servers`
 /// @param client the settings of the Kafka client. They include passwords, which `toString` does
 ///   not reveal.

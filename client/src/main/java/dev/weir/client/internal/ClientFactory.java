@@ -15,6 +15,9 @@ import java.util.function.Function;
 
 /// Creates a client with its transport. [WeirClient] loads this class by name and calls it through
 /// a JDK interface, so that the public API does not need a factory interface of its own.
+///
+/// A tool that removes unreferenced classes must be told to keep this one.
+///
 /// Thread-safe.
 public final class ClientFactory
         implements BiFunction<

@@ -39,6 +39,6 @@ public record PartitionContext(
     public static final int MAILBOX_CAPACITY = 1_024;
 
     /// The highest batch size limit that a topic can have, and therefore the size that every
-    /// follower accepts.
+    /// follower accepts. It bounds the memory that a node needs for one batch.
     public static final int MAX_BATCH_BYTES = 32 << 20;
 }

@@ -44,6 +44,9 @@ import java.util.function.Supplier;
 /// the log's thread-safe reads, so a fetch goes through the partition's mailbox only if it has to
 /// wait for records.
 ///
+/// A read of committed records obtains the index of aborted transactions before it reads the
+/// batches, because retention and compaction drop index entries together with their batches.
+///
 /// Thread-safe. Reads that may block on the disk run on the reader pool. Offsets below the local
 /// log are read through the [RemoteReader], and one result never has batches of both tiers.
 final class PartitionReader {

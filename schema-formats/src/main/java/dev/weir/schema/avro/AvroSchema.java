@@ -25,6 +25,9 @@ import java.util.Set;
 ///
 /// A payload is one value in Avro's binary encoding. If the whole schema is `bytes`, the payload is
 /// those bytes without a length, as Confluent's serializers write it.
+///
+/// Parsing calls the internal method `Parser.parseInternal`, so check it when you upgrade Apache
+/// Avro.
 public final class AvroSchema implements ParsedSchema {
 
     private final AvroType root;

@@ -18,6 +18,9 @@ import java.util.Set;
 /// Two parts of the library must agree: the resolver, with which Java consumers read, and the
 /// checker, which Confluent's registry uses. The checker alone accepts some changes on which
 /// consumers fail. The resolver runs first, because it also locates an error inside a union.
+///
+/// As a last resort, a stack overflow in the library refuses the request. Unlike the work budget,
+/// this limit can differ between nodes.
 final class CompatibilityChecker {
 
     private CompatibilityChecker() {}

@@ -28,6 +28,9 @@ import java.util.Set;
 
 /// Handles `Metadata`: returns the brokers, and the leader, replicas and ISR of each partition of
 /// the requested topics.
+///
+/// librdkafka's admin client uses the brokers of its last response, so it can wait for a stopped
+/// node that is still listed until it refreshes its metadata.
 public final class MetadataHandler implements KafkaApiHandler<MetadataRequestData> {
 
     /// The first version in which a response may omit the name of an unknown topic.

@@ -30,6 +30,9 @@ import java.util.concurrent.TimeUnit;
 ///
 /// gRPC callbacks run directly on the event loop. Those of the shared client connections only
 /// enqueue events; each producer has its own event loop.
+///
+/// The client depends only on the epoll library for x86-64. To use epoll on arm64, an application
+/// adds `io.netty:netty-transport-native-epoll` with the classifier `linux-aarch_64`.
 public final class NettyChannelFactory implements AutoCloseable {
 
     /// The inbound message limit: the largest batch that any topic allows, plus the enclosing

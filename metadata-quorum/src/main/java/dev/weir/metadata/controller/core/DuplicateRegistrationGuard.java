@@ -33,6 +33,9 @@ import java.util.stream.Stream;
 ///
 /// Time is counted in ticks, so a pause of the controller does not count as evidence.
 ///
+/// Addresses are compared as text, ignoring case, so two host names for one address are not
+/// detected.
+///
 /// Not thread-safe. Holds one entry per registered broker and at most [#MAX_ATTEMPTS] waiting
 /// registrations.
 final class DuplicateRegistrationGuard {

@@ -38,7 +38,9 @@ import java.util.function.Supplier;
 ///    a node with a hung disk still answers metadata requests.
 /// 4. If an owner's requests repeatedly take longer than [#LONG_REQUEST_NS], that owner alone is
 ///    paused for a multiple of the time that they took. This protects nodes with very little CPU,
-///    where a request can take seconds to handle and just as long to replicate.
+///    where a request can take seconds to handle and just as long to replicate. Without the pause,
+///    that owner's batches would fill the replication streams, in which the batches of all owners
+///    wait in order.
 /// 5. A request that has waited keeps its turn for [#MIN_TURN_CPU_NS] of CPU time, even if the
 ///    slice ends. On a busy machine, most slices end because the operating system has suspended the
 ///    thread. The request would otherwise return to the end of the queue, any number of times.

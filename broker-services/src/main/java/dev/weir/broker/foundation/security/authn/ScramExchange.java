@@ -25,6 +25,9 @@ import javax.security.sasl.SaslException;
 /// Kafka's `ScramSaslServer` is not used, because it refuses two kinds of clients: those with a
 /// non-ASCII user name, and librdkafka before 2.6.1, which repeats its own nonce in its final
 /// message.
+///
+/// As in Kafka, names and passwords are not normalized. A client that applies SASLprep can log in
+/// only with those that SASLprep leaves unchanged.
 final class ScramExchange implements SaslExchange {
 
     private static final int MAX_FIRST_MESSAGE_BYTES = 4_096;

@@ -24,6 +24,9 @@ import java.util.TreeMap;
 /// Space that a reassignment frees is never counted as available, because the order in which
 /// reassignments complete is not known. A new replica is assumed to go to the node's directory with
 /// the fewest replicas, because the controller chooses that directory. Not thread-safe.
+///
+/// Each data directory is assumed to have its own file system, so free space that two directories
+/// share is counted twice.
 final class DiskProjection {
 
     private final ClusterUsage usage;

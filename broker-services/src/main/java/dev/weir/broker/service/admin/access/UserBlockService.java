@@ -20,6 +20,9 @@ import java.util.stream.Stream;
 /// with the same name. A change completes when this node has applied it. Thread-safe.
 ///
 /// Every method throws [ApiException] if it rejects the whole request.
+///
+/// A console session ends only if it is checked during the block, so a session that was idle
+/// throughout can be valid again afterwards.
 public final class UserBlockService {
 
     private static final ItemType<String> NAMES =

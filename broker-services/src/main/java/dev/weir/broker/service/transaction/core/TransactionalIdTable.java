@@ -28,6 +28,9 @@ import java.util.function.Function;
 /// The serialization is lossless. Deserializing an idle id's state for a request is not subject to
 /// the coordinator's memory limit.
 ///
+/// A new field of an id's state must be added to its `pack` and `unpack` methods, or it is lost
+/// between requests.
+///
 /// Not thread-safe: used only on the coordinator thread.
 final class TransactionalIdTable {
     /// The heap usage of a shared client and its accounts, without their text.
