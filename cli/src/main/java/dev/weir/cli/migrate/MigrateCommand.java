@@ -78,7 +78,8 @@ public final class MigrateCommand extends ClientCommand {
             paramLabel = "FILE",
             description =
                     "A client properties file for the source, as for Kafka's --command-config. TLS"
-                            + " and the SASL mechanisms PLAIN, SCRAM and GSSAPI are supported.")
+                            + " and the SASL mechanisms PLAIN, SCRAM, GSSAPI and OAUTHBEARER are"
+                            + " supported.")
     private @Nullable Path fromConfig;
 
     @Option(
