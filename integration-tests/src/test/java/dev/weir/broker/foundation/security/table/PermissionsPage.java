@@ -21,10 +21,10 @@ final class PermissionsPage {
 
             <!-- Generated from Requirements.java. Do not edit. -->
 
-            This page lists the permissions that each request needs on a secure cluster, on every topic and group that it names.
-            [ACLs](../guides/security.md#users-and-acls) grant them, and super users need none. The `weir` command, the Java client
-            and the console use gRPC. Kafka's requests have [a few differences](kafka-compatibility.md#authorization) from Apache
-            Kafka.
+            This page lists the permissions that each request needs on a secure cluster. If a request names several topics or
+            groups, it needs the permissions on each of them. [ACLs](../guides/security.md#users-and-acls) grant permissions, and
+            super users need none. For the `weir` command, the Java client and the console, see the table's gRPC column. For Kafka
+            clients, see the Kafka column and the [differences from Apache Kafka](kafka-compatibility.md#authorization).
 
             "None" admits every authenticated user, and "or" binds more tightly than "and". Responses and subscription patterns omit
             the topics, groups and transactional ids on which the user lacks `DESCRIBE`. Open `Produce`, `Fetch` and `Receive`
