@@ -112,8 +112,12 @@ final class ProducerStateManager {
 
     // Snapshots
 
-    /// Returns whether a full segment gets a producer snapshot. A large one must not outweigh the
-    /// batches whose replay it saves, but a replay cannot restore what compaction has removed.
+    /// Returns whether a full segment gets a producer snapshot when the log rolls.
+    ///
+    /// It normally does. With more than 10,000 producers, however, a snapshot can be larger than
+    /// the batches whose replay it saves. Such a log writes one only when the batches since the
+    /// last snapshot take about as many bytes as a snapshot, and no other snapshot is pending. A
+    /// compacted log always writes one, because a replay cannot restore what compaction removed.
     boolean isSnapshotDue(boolean isCompacted) {
         int count = producers.size();
         return count <= ProducerStates.DEFAULT_MAX_PRODUCERS

@@ -25,6 +25,14 @@ import java.util.Optional;
 /// - The header is plausible: it either has no producer id, or has the next sequence number
 ///   expected from its producer.
 ///
+/// The replay may find a corrupt batch, which [VerifiedBatchScan] corrects if only one bit is
+/// wrong. If the batch cannot be corrected, the result depends on the log:
+///
+/// - A log without transactions uses the batch's header as it is stored.
+/// - A log with transactions fails, and is copied again from another replica.
+/// - If there is no such replica, a log with transactions still opens, provided that the batch is a
+///   data batch with a consistent header. A corrupt transaction marker needs a salvage.
+///
 /// Not thread-safe. Blocks on disk I/O.
 final class ProducerStateReplay {
 

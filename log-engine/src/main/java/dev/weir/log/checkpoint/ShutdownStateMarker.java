@@ -23,10 +23,21 @@ import java.util.UUID;
 /// shutdown:  everything flushed → markClean()
 /// ```
 ///
-/// The state of the previous run is kept until the registration that reports it is confirmed. A
-/// second crash before then must be reported like the first, and nothing has been appended in
-/// between. The controller may, however, register a process that dies before it receives the
-/// confirmation, so each process persists its incarnation before it registers.
+/// If the clean flag is not set, the previous process crashed, and the stored boot ID is compared
+/// with the current one. If they are equal, the machine kept running and the page cache survived.
+/// Otherwise the machine has restarted, and unflushed writes may be lost.
+///
+/// A new process reports this result when it registers with the controller. Suppose that it
+/// overwrote the boot ID at once, and then crashed before it had registered. The next process would
+/// find the current boot ID, and the controller would never learn that the machine had restarted. A
+/// process therefore leaves the incarnation, the clean flag and the boot ID unchanged until its
+/// registration is confirmed. Nothing is appended before then, so the earlier result still
+/// describes the logs after a second crash.
+///
+/// The controller recognizes a directory that was restored from an older copy because its marker
+/// lacks the incarnation that the controller last registered. The controller may, however, register
+/// a process that dies before it receives the confirmation. So that such a directory does not count
+/// as restored, each process adds its incarnation to a list in the file before it registers.
 ///
 /// The payload of the `ChecksummedFrame` of kind `RUNM` is big-endian: the incarnation (128 bits),
 /// the directory ID (128 bits), the clean flag (int8, 0 or 1), the length of the boot ID (int16),

@@ -35,6 +35,19 @@ import java.util.function.Consumer;
 /// its start offset or lowers its recovery point (the offset below which all data is flushed) to
 /// exclude the segment. These two offsets therefore show whether a segment was deleted or lost.
 ///
+/// A segment file may have been replaced by another of the same name since an entry was written.
+/// Each entry therefore has the random *nonce* from the segment's sidecar (its index file):
+///
+/// - If the sidecar has another nonce than the entry, or records the segment's end, the entry is
+///   obsolete and is skipped.
+/// - Without a valid sidecar, the nonce cannot be checked. The entry is then applied only if the
+///   segment starts below the recovery point and the entry directly follows the segment's valid
+///   batches. Otherwise, unless later segments have made it obsolete, the entry is quarantined, so
+///   that a salvage can use it.
+/// - If both the segment and its sidecar are missing, and the recovery point had not yet passed the
+///   segment's start, the entry is skipped. That concerns a segment that was less than about a
+///   second old, whose loss cannot be told from its deliberate deletion.
+///
 /// Not thread-safe.
 public final class SegmentRestorer implements AutoCloseable {
     /// The number of segments from which one flush of the file system is cheaper than one of each.

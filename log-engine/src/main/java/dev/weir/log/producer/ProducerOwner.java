@@ -16,6 +16,11 @@ import java.util.zip.CRC32C;
 /// - For a client without credentials, the tag is a 1 bit, followed by an 11-bit hash of the
 ///   address and a 5-bit hash of the client id.
 ///
+/// An idempotent producer can keep its id and authenticate as another user. Followers would then
+/// charge its state to the former user, so the node replaces the tag in the producer's batches with
+/// the new user's tag. Idempotent ids that differ only in their tags therefore belong to one
+/// producer.
+///
 /// Producer ids are built as follows, where `n` is the counter from which ids are allocated. The
 /// ids are stored in logs, so neither the tags nor these formulas may change.
 ///

@@ -16,6 +16,20 @@ import java.util.Arrays;
 /// whether the segment's sidecar (its index file) records an end, which reveals a missing tail even
 /// if the remaining batches are valid.
 ///
+/// Three cases need an explanation:
+///
+/// - Offsets that are missing between two segments can mean that a crash lost the end of the first.
+///   Such a gap is legitimate if the first segment's sidecar records an end at the second's base
+///   offset. If no sidecar records an end, the gap is accepted only below the recovery point, where
+///   a crash loses nothing.
+/// - A flushed batch with a wrong CRC stays in the log, so that it can be repaired from another
+///   replica. Its length field may be corrupt too, however, and a wrong length would hide the
+///   following batches. Unless the next batch, the sidecar or the batch's own contents confirm the
+///   length, the whole log counts as corrupt.
+/// - The log also counts as corrupt if a batch's leader epoch contradicts the other batches and
+///   cannot be corrected. This holds even for an unflushed batch, because a crash can leave a batch
+///   incomplete but cannot change its epoch.
+///
 /// Stateless and free of side effects.
 public final class SegmentRecoveryPolicy {
 
@@ -188,9 +202,18 @@ public final class SegmentRecoveryPolicy {
         }
     }
 
-    /// Returns whether a gap in the offsets could also be one wrong bit in a batch's base offset,
-    /// which the batch's CRC does not cover. A log seals a segment that ends with such a batch, so
-    /// in an active segment the batch is corrupt or was never needed for a commit.
+    /// Returns whether a gap in the offsets could also be one wrong bit in a batch's base offset.
+    ///
+    /// The CRC does not cover the base offset, so recovery checks it against the batches before and
+    /// after it. The log's last batch has none after it. Suppose that the previous batch ends at
+    /// offset 8, and the last one starts at 12. Compaction may have removed the offsets 8 to 11, or
+    /// one bit of the value 8 may have flipped. Recovery cannot tell which.
+    ///
+    /// A follower can append such a batch when it copies a compacted log. If the batch is the last
+    /// one in the log, the follower seals the segment. That writes the end offset to the sidecar,
+    /// with which a later recovery can confirm the base offset. A follower that is still below the
+    /// high watermark skips this step, because no commit depends on its copy of the batch. In an
+    /// active segment, such a batch is therefore corrupt or was never needed for a commit.
     ///
     /// @param previousEndOffset the end offset of the previous batch, or the segment's base offset
     public static boolean isAmbiguousGap(long previousEndOffset, long baseOffset) {

@@ -12,6 +12,10 @@ import java.util.function.ObjLongConsumer;
 /// client id of an address is a separate owner. To count an address as a whole, pass
 /// [ResourceOwner#withoutClientId].
 ///
+/// A client without credentials chooses its own client id, so it could multiply its share by
+/// inventing ids. Count the address as a whole unless another limit already covers all clients at
+/// that address. The same applies to [OwnerQueue].
+///
 /// Not thread-safe.
 public final class OwnerLedger {
 

@@ -17,6 +17,13 @@ import java.util.function.Function;
 /// The SHA-256 hashes, in hexadecimal, by which the registry recognizes a schema without parsing
 /// it. They are stored, so their computation must never change.
 ///
+/// Protobuf needs an addition to the normalized text. A record identifies its message type by the
+/// type's index in the schema. A map field implies a nested *entry* message, which a schema may
+/// also declare explicitly. Such a declaration shifts the indexes of the nested messages after it.
+/// Normalization removes the declaration, so two schemas with different indexes would get the same
+/// fingerprint, and a record could be read as the wrong type. The full names of the entry messages
+/// that shift an index are therefore appended to the normalized text before it is hashed.
+///
 /// @param exact the hash of the definition with its canonical text
 /// @param normalized the hash of the definition with its normalized text and sorted references; for
 ///   Protobuf, it also covers the map entries that the stored text declares

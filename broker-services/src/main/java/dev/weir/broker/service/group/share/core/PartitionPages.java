@@ -17,6 +17,22 @@ import java.util.TreeSet;
 /// A page's key is a *slot* number, which a later page uses again. If the key were the offset, a
 /// busy group would leave millions of tombstones per day, and each new coordinator would read them.
 ///
+/// The partition's *header* record stores the next offset to examine. A record below that offset is
+/// finished unless a page with the header's state epoch lists it. A coordinator can fail between
+/// writing the pages and the header, so the writes are ordered to leave a valid state after each
+/// one:
+///
+/// - Normally, the pages come first, in ascending order of their offsets, and then the header. If
+///   the header advanced first, the records that no page lists yet would count as finished.
+/// - When state is discarded, the header or its tombstone comes first. If the pages were removed
+///   first, their records would count as finished. This applies to a reset, a truncation and a
+///   deletion, and when the coordinator drops records that it had read ahead of the deliveries.
+///
+/// An interrupted write can leave pages without a header, pages whose state epoch differs from the
+/// header's, and pages that list records at or above the header's next offset. A new coordinator
+/// ignores these leftovers. A new header could make them appear valid, so the coordinator erases
+/// them before it writes one.
+///
 /// Not thread-safe.
 final class PartitionPages {
 
