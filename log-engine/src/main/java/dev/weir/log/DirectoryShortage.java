@@ -20,6 +20,9 @@ import java.util.SplittableRandom;
 /// Describes a data directory that went offline, or could not be opened, because its disk was full.
 /// Also checks whether there is enough space to open the directory again (ADR 0047).
 ///
+/// Once the directory has space again, the node restarts within the same process. Reopening the
+/// directory in a running node would need a second path for recovery and registration.
+///
 /// Immutable. The methods that take a `Disk` block on I/O, and only one thread at a time may call
 /// them for a directory.
 ///

@@ -56,6 +56,10 @@ import java.util.function.IntConsumer;
 /// [ProducerStateManager] owns the producer state, and [LogStartState] the start offset.
 /// [LogWritabilityState] tracks whether the log accepts changes, and [LogCleanupPlanner] decides on
 /// deletion and compaction.
+///
+/// An idle partition is not visited by timers, and wakes for retention or compaction at
+/// [#nextCleanupMs] (ADR 0051). If you add a cleanup rule that depends on the time, include it in
+/// that method, or idle partitions will not wake for it.
 public final class PartitionLog implements AutoCloseable {
 
     private final RecoveryReport recoveryReport;

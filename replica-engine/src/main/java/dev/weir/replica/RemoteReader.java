@@ -16,6 +16,10 @@ import java.util.concurrent.CompletableFuture;
 /// A read returns only what is in memory. Otherwise it starts a download, and the caller reads
 /// again when that has finished. Each attempt thus uses the replica's newest state.
 ///
+/// After a quorum recovery, reads below the local log start and deletions of objects wait until an
+/// operator acknowledges the loss (ADR 0069). The metadata may have forgotten that a topic is
+/// tiered, so consumers would skip its uploaded records, and needed objects could be deleted.
+///
 /// Thread-safe. No method blocks.
 public interface RemoteReader {
 

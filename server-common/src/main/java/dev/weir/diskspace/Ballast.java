@@ -19,6 +19,9 @@ import java.util.function.Supplier;
 /// The files hold no useful data, so they are never flushed. An I/O error on them only leaves more
 /// or less space reserved than intended.
 ///
+/// On a file system that compresses data or never overwrites it, releasing the ballast may free
+/// nothing (ADR 0047).
+///
 /// Thread-safe. The methods block on the disk.
 public final class Ballast {
 

@@ -19,6 +19,10 @@ import java.util.concurrent.atomic.AtomicLong;
 /// restricted. Free space is checked after every [#CHECK_INTERVAL_BYTES] of growth and after every
 /// rejection, so freed space is usable immediately.
 ///
+/// Transaction markers and the coordinators' records are still written when produced records are
+/// rejected. Otherwise an open transaction could never end, and retention, which stops at that
+/// transaction, could free no more space (ADR 0047).
+///
 /// Thread-safe.
 public final class ReservedSpaceDisk extends ForwardingDisk {
 

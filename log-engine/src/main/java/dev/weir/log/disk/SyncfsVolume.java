@@ -26,6 +26,10 @@ import java.util.regex.Pattern;
 ///
 /// Requires Linux 5.8 or later, where `syncfs` reports every write error since its descriptor was
 /// opened.
+///
+/// The call is used only on the kernels and file systems where it is as safe as `fsync`. It reports
+/// the errors of the whole file system, so a write error in another program's file also fails the
+/// data directory (ADR 0052).
 final class SyncfsVolume implements Disk.Volume {
 
     private static final Pattern VERSION = Pattern.compile("(\\d+)\\.(\\d+).*");

@@ -25,6 +25,9 @@ import java.util.function.LongConsumer;
 /// detect and repair it like any other corruption. The filler is not zero, because zeros mark space
 /// that was never written.
 ///
+/// The whole data directory fails only if more than [#MAX_PAGES] pages or [#MAX_FILES] files are
+/// unreadable (ADR 0021).
+///
 /// Thread-safe. Tracks at most [#MAX_PAGES] pages in [#MAX_FILES] files.
 final class UnreadablePageTracker {
 

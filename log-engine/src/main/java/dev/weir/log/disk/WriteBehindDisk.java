@@ -26,6 +26,8 @@ import java.util.concurrent.atomic.AtomicLong;
 /// The file is first extended with zeros, so that a full disk refuses the write and not the drain.
 /// A drain that fails nevertheless is a failure of the disk, like a failed writeback of the kernel.
 ///
+/// Buffered appends are copied to the journal and to consumers from memory.
+///
 /// Thread-safe.
 public final class WriteBehindDisk extends ForwardingDisk {
 

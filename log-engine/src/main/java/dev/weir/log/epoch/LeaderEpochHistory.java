@@ -17,6 +17,11 @@ import java.util.OptionalInt;
 /// Epochs and start offsets are both strictly increasing. An epoch without records is replaced by
 /// the next epoch that is assigned at the same offset.
 ///
+/// Each log stores this list in a file. Rewriting thousands of these files would delay a failover,
+/// so the file is written later (ADR 0052). Until then, the write-ahead journal holds the first
+/// batches of the new epoch, and recovery can read the epoch from those batches. A leader change of
+/// an idle partition writes nothing.
+///
 /// @param entries the epochs, oldest first; at most [#MAX_ENTRIES]
 public record LeaderEpochHistory(List<Entry> entries) {
 

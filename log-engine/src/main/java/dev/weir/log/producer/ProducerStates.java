@@ -43,6 +43,8 @@ import java.util.stream.LongStream;
 ///
 /// The state always reflects exactly the batches below [#mapEndOffset].
 ///
+/// The retry window follows the wall clock, so a forward jump of that clock shortens it.
+///
 /// Not thread-safe: used only by the partition's writer. See [ProducerTable] for the budget's
 /// evictions.
 public final class ProducerStates {

@@ -24,6 +24,12 @@ import java.util.stream.Stream;
 /// keys, which clients can neither set nor remove, and rank below values that were set for the
 /// cluster.
 ///
+/// Kafka's tools can set a topic default for a single running broker, so Weir allows that too. If
+/// the brokers' values differ, topics inherit the one that deletes or rejects the fewest records.
+///
+/// A change that deletes records must be confirmed with `allow_deletion`. A lower
+/// `delete.retention.ms` needs no confirmation, because it removes only tombstones.
+///
 /// Stateless.
 public final class TopicDefaults {
 

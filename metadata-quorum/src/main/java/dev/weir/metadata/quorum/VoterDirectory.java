@@ -27,6 +27,10 @@ import java.util.UUID;
 ///
 /// The methods throw [QuorumException] if the directory cannot be read or written. Not thread-safe.
 ///
+/// A voter whose disk was replaced has forgotten its vote, and could vote twice in a term. A
+/// voter's name in the quorum therefore contains the random id of its directory, so that a node
+/// with a new disk counts as a different voter (ADR 0005).
+///
 /// @param path the metadata directory, which need not be formatted
 public record VoterDirectory(Path path) {
     static final String REMOVED_FILE = "removed-voter";

@@ -15,6 +15,10 @@ import java.util.Optional;
 /// To measure that time, a collection that finds garbage writes a [CommitCheckpoint]. Once that is
 /// older than the delay, it is *due*, and the objects that were garbage in its version may be
 /// deleted. Losing a checkpoint only postpones deletions.
+///
+/// If a second cluster runs on copied disks while the original is stopped, it cannot know that it
+/// is a copy. Every cluster therefore applies the delay, which gives operators time to restart the
+/// original.
 public final class GracePeriod {
 
     /// Garbage outlasts the delay by at most the time between two checkpoints.

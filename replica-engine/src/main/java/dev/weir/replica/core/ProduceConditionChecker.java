@@ -15,6 +15,13 @@ import java.util.function.BooleanSupplier;
 /// Decides on the leader whether the condition of a batch holds (ADR 0062). Every batch that has
 /// been assigned offsets counts, even if it is not yet written or committed.
 ///
+/// An application writes its records again after a conflict, so reporting a conflict for a stored
+/// batch would store them twice. Two rules prevent this. First, the leader checks the condition
+/// after duplicate detection, so the retry of a stored batch succeeds. Second, a conflict is
+/// reported only when the other writer's records are committed. Until then, a former leader that
+/// stored an earlier attempt of the batch could be elected again, and the batch would be stored
+/// after all.
+///
 /// Not thread-safe: owned by the replica's state machine.
 final class ProduceConditionChecker {
 

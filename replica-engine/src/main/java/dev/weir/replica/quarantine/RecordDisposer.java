@@ -26,6 +26,12 @@ import java.util.concurrent.TimeUnit;
 /// they are first saved durably in the quarantine, from which an operator can restore them. No
 /// other class may truncate, reset, replace or delete a log.
 ///
+/// After a power loss, a follower may have records that the restarted leader lacks. They were
+/// probably never committed, but they could be committed records that the leader has lost. The
+/// follower therefore quarantines them as *presumed uncommitted*. This is not reported as a
+/// problem, because any power loss can cause it. Without a report, no operator would discard these
+/// records, so they expire after 7 days.
+///
 /// Stateless. All methods block on the disk, are durable on return, and throw
 /// [dev.weir.log.error.LogException] if the disk fails. After a `DiskFullException`, a call may be
 /// repeated. The parameter `uncleanEpoch` is the partition's last unclean leader epoch, or 0, and

@@ -14,6 +14,10 @@ import java.util.UUID;
 /// *timeline*: a section of the metadata log with a random id, much as in PostgreSQL. Changes made
 /// after a restore thus have a different timeline id than the lost changes at the same offsets.
 ///
+/// Data directories, observers and backups each remember the last timeline and offset that they
+/// saw. One kind of restore is not detected: a machine that resumes from a snapshot of its memory
+/// continues its timeline.
+///
 /// @param formationId the id of the cluster's first timeline; empty until a controller has started
 ///   one
 /// @param timelines the timelines that lead to the current metadata, oldest first and at most

@@ -23,6 +23,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 ///
 /// Any thread may request a suspension or read the state. Only the thread of [QuorumRoleManager]
 /// begins and ends a suspension.
+///
+/// A suspended voter tries to restart its Raft server every 5 seconds.
 final class VoterSuspension {
     private static final Logger LOG = LoggerFactory.getLogger(VoterSuspension.class);
 

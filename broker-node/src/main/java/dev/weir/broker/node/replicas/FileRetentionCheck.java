@@ -32,6 +32,9 @@ import java.util.stream.Collectors;
 /// A value that an operator has set for the cluster or for a broker overrides the file. With
 /// `raise.cluster.retention`, the node sets the cluster's values itself, which is the way out if no
 /// node is running. Thread-safe; no method blocks.
+///
+/// A warning instead of the refusal would not prevent the deletion. `raise.cluster.retention` is
+/// off by default, because any joining node could otherwise fill every disk.
 public final class FileRetentionCheck {
 
     private static final Logger LOG = LoggerFactory.getLogger(FileRetentionCheck.class);

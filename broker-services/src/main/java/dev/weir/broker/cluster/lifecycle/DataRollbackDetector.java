@@ -18,6 +18,15 @@ import java.util.UUID;
 /// not recorded; the controller uses the same test (ADR 0020). The detector only reports. It does
 /// not examine a registration that arrives as part of a snapshot.
 ///
+/// The test misses a copy that was made during the node's last run, because that copy contains the
+/// last registered id. As a second defence, a follower refuses to truncate below its high
+/// watermark, unless an unclean election has taken place.
+///
+/// One gap remains. A follower saves its high watermark once per second, or every few seconds if it
+/// has thousands of active partitions. If the follower crashes, it restarts with the saved value,
+/// which does not protect the records that were committed after the save. If the leader is also
+/// restored from a copy that lacks those records, the follower can truncate them.
+///
 /// Not thread-safe; images arrive one at a time.
 public final class DataRollbackDetector implements ImageListener {
 

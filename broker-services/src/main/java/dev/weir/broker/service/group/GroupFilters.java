@@ -30,6 +30,9 @@ import java.util.function.Supplier;
 /// This node may not yet know of a change that another node has acknowledged. A commit of filtered
 /// records is therefore checked only after [#awaitLatest].
 ///
+/// These checks prevent mistakes, but not abuse: a client with `READ` on the group can commit any
+/// offset.
+///
 /// Thread-safe; never blocks.
 public final class GroupFilters implements ImageListener {
 

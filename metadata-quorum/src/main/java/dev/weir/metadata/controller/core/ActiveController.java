@@ -70,6 +70,14 @@ import java.util.function.Supplier;
 ///      └──── from every state                      skipped: pending image dropped
 /// ```
 ///
+/// Each batch names its activation and has a sequence number, and voters skip a batch unless it is
+/// the next one of the current activation. A proposal that Ratis reports as failed may take effect
+/// anyway. The controller then cannot know the state of the metadata, so it starts a new
+/// activation.
+///
+/// Large requests must be cheap too, so a request that creates 300 topics arrives here as one
+/// command (ADR 0053).
+///
 /// Not thread-safe: the caller passes one event at a time.
 ///
 /// [ControllerSettings] limits the proposals in flight and the waiting commands. Further commands

@@ -39,6 +39,9 @@ import java.util.UUID;
 /// with the others (ADR 0028). A silent broker whose stream is still open may be collecting
 /// garbage, and gets more time the more replicas a failover would affect (ADR 0042).
 ///
+/// A broker counts as slow only if its flushes or queued work are delayed by more than 2 s, and by
+/// [#SLOW_FACTOR] times as long as on the fastest other broker.
+///
 /// Not thread-safe: owned by the controller. Its size is bounded by the open streams and the
 /// registered brokers.
 final class BrokerHeartbeatManager {

@@ -18,6 +18,16 @@ import java.util.Optional;
 /// The replica whose last batch has the highest leader epoch wins, and the highest offset breaks a
 /// tie. This class also decides which replicas must report their logs before the election, and
 /// whether the election is unclean, meaning that it may lose committed records. Stateless.
+///
+/// Until the comparison, a replica that may have lost records keeps every valid batch, because its
+/// log may be the best one left.
+///
+/// A restarted replica that shows no sign of a loss can lead without this comparison. However, it
+/// may have lost its last records without noticing, so it commits nothing until a follower has
+/// compared logs with it. With `min.insync.replicas=1`, it commits without waiting for a follower.
+///
+/// A broker reports all its log end offsets for comparisons in one message. The maximum size of
+/// that message limits a broker to an estimated 800,000 replicas (ADR 0053).
 final class LogComparison {
 
     private LogComparison() {}

@@ -19,6 +19,13 @@ import java.util.OptionalInt;
 /// 4. If there is none either, no live replica is known to be complete, and [LogComparison]
 ///    decides. Until it can, the ISR and ELR stay unchanged, and the first member to return becomes
 ///    the leader.
+///
+/// If a controller fails partway through changing many partitions, its successor finishes the work
+/// by computing all their states again. This is harmless for the partitions that were already
+/// changed.
+///
+/// While the ELR has members, a leader commits no new record. An ELR member would lack that record,
+/// and could still be elected.
 final class PartitionLeaderElector {
 
     private PartitionLeaderElector() {}

@@ -29,6 +29,13 @@ import java.util.TreeMap;
 /// An instance computes one batch of metadata records, and no state is kept between batches. The
 /// only inputs are the metadata, the live brokers, and reports that brokers resend regularly. After
 /// a failover, the new controller can therefore continue where the previous one stopped.
+///
+/// Removing a replica raises the leader epoch, which ends all replication sessions. Otherwise, if
+/// the replica were added again at once, the leader could admit it to the ISR on the basis of its
+/// old log, which is about to be deleted.
+///
+/// The default of `min.insync.replicas` follows the stored replication factor, and not the current
+/// number of replicas. A temporary fourth replica would otherwise raise the default from 2 to 3.
 final class ReassignmentScheduler {
 
     private final DecisionContext context;

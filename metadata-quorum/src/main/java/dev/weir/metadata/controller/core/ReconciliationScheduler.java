@@ -32,6 +32,8 @@ import java.util.UUID;
 ///
 /// The order does not affect safety (ADR 0011): a waiting partition simply keeps the state that it
 /// had before the failure was detected. Used only by the controller; nothing is persisted.
+///
+/// Each broker's heartbeat names up to 512 recently written partitions.
 final class ReconciliationScheduler {
     /// Up to this many changes are made in one batch, regardless of writes.
     static final int SMALL_BATCH_RECORDS = 256;

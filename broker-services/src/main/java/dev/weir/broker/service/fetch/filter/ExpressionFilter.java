@@ -26,6 +26,10 @@ import org.jspecify.annotations.Nullable;
 /// The CEL library is reached only through this class, so a process that never compiles an
 /// expression does not load it. The library does not bound time or memory by itself:
 /// [ExpressionAnalysis] restricts the language, and [StepCounter] limits each evaluation.
+///
+/// Groups store their filters, so later versions must keep accepting every expression that this one
+/// accepts. A filter with a new function must not be stored before all nodes have that function
+/// (ADR 0059).
 final class ExpressionFilter {
 
     private static final CelOptions OPTIONS =

@@ -21,6 +21,17 @@ import java.util.concurrent.CompletableFuture;
 /// With `allowsStale`, a read succeeds even if the responding node cannot confirm that it has the
 /// latest changes, as without a metadata quorum.
 ///
+/// A deposed leader of the registry's topic may lack the newest schemas, and consumers do not retry
+/// "not found". The leader therefore confirms that it still leads before it gives that response
+/// (ADR 0063).
+///
+/// A subject is authorized as a topic because Kafka's ACL APIs have no other fitting resource type.
+/// Identical schemas share an id across users, so a user who knows a schema's text can infer that
+/// it was registered before.
+///
+/// The registry shares the client port with gRPC and Kafka's protocol, so it needs no further
+/// listener or certificate.
+///
 /// Thread-safe; never blocks. Results can complete on any thread, so continuations must be short.
 public interface SchemaService {
 

@@ -27,6 +27,12 @@ import java.util.stream.Stream;
 /// - **History.** Voters whose logs contradict each other exchange no votes or entries.
 ///
 /// The caller must make [#state] durable before it sends the result of [#status]. Not thread-safe.
+///
+/// A voter may vote only when a majority has stored its start id. The freshness check is needed
+/// because a stale disk may lack committed entries, so its voter could help to elect a leader that
+/// lacks them too. The history check is needed because a copy that was made during the voter's last
+/// run has the latest start id. The restored voter can then help to commit metadata that
+/// contradicts another voter's.
 public final class VoterAdmission {
 
     /// The number of this voter's start ids that are kept. A peer that misses more restarts than
