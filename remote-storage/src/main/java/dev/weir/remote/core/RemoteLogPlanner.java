@@ -24,6 +24,11 @@ import java.util.stream.LongStream;
 /// manifest is written, which gives a proposal. Then the metadata shows a new version. Each step is
 /// retried with the same content, and both are discarded when the version changes. An epoch thus
 /// has at most one manifest for a version, and never reuses an uncommitted object for a later one.
+///
+/// The content must stay the same because a write of a manifest that seems to have failed may take
+/// effect later. If the leader retried with a different manifest, one leader epoch could end up
+/// with two manifests for the same version. The leader therefore keeps trying to write and commit
+/// the same manifest, until the metadata shows another version or leader epoch.
 public final class RemoteLogPlanner {
 
     /// Bounds the effect of a jump of the wall clock.

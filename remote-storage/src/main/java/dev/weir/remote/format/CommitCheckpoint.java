@@ -10,6 +10,8 @@ import java.util.regex.Pattern;
 /// that version's garbage counts from this time. It is stored in the key of an object, so it
 /// survives a change of leader, and a listing suffices to read it.
 ///
+/// A node neither writes nor uses checkpoints while its clock is unreliable.
+///
 /// @param manifestId the committed manifest. An empty remote log has none, so its leader epoch and
 ///   random part are 0.
 /// @param wallMs the leader's time since the Unix epoch; not negative

@@ -38,6 +38,12 @@ import java.util.regex.Pattern;
 /// A proxy in front of the store can answer any request with `200 OK`. A response therefore counts
 /// only if it has the fields of an S3 response. Otherwise, a node would remove local records that
 /// were never stored, or take a bucket for empty.
+///
+/// A request makes up to three attempts, which together may take 20 s plus 1 s for each 256 KiB of
+/// data.
+///
+/// Error messages are stripped of credentials. The AWS SDK never logs below `INFO`, because its
+/// debug messages contain session tokens.
 final class S3ObjectStore implements ObjectStore {
 
     private static final Duration BASE_TIMEOUT = Duration.ofSeconds(20);

@@ -24,6 +24,17 @@ import java.util.UUID;
 /// Manages a leader's replication sessions with its followers during one leader epoch. Opens and
 /// ends sessions, records acknowledged offsets, and detects lagging followers.
 ///
+/// What the leader knows about the end of a follower's log is discarded whenever it may be
+/// outdated: when the follower opens a new session or restarts, and when the leader is elected.
+///
+/// On a slow link, a follower could time out while it opens a session, because the leader's first
+/// response normally includes batches. The leader therefore leaves a large batch for a later push.
+/// If the follower times out anyway, it repeats its request with the same session id, so that it
+/// can accept a late response to the earlier request.
+///
+/// A follower that is receiving a large batch reports its progress. It may then lag for three times
+/// `replica.lag.time.max.ms` before it is removed from the ISR.
+///
 /// Not thread-safe: owned by [LeaderState]. Holds at most one session per replica.
 final class FollowerSessionManager {
 

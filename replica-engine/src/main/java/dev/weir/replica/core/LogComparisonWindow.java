@@ -12,6 +12,14 @@ package dev.weir.replica.core;
 /// only ELR members to its ISR. The wait ends when a follower joins the ISR, or after
 /// [#TIMEOUT_MS].
 ///
+/// The loss that this guards against cannot be detected from high watermarks. A follower's high
+/// watermark trails the leader's, so the follower does not know yet that the very last committed
+/// records are committed. A disk can lose such records in any restart. As a precaution, a restarted
+/// replica moves from the ISR to the ELR, unless it is the ISR's only member. If it is then
+/// elected, it commits no records until a follower has compared logs with it, unless
+/// `min.insync.replicas` is 1. Its first append ends the chance of a takeover, because that record
+/// would reuse the offset of a lost one.
+///
 /// Not thread-safe: owned by the replica's state machine.
 final class LogComparisonWindow {
 

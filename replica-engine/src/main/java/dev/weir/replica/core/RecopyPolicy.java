@@ -9,6 +9,44 @@ import dev.weir.replica.core.replication.ReplicaMessage;
 /// For example, the leader may have removed a tombstone that the follower has not received. If the
 /// follower continued, it would keep the deleted key forever.
 ///
+/// To detect this, each log has a *purge offset*, below which tombstones may have been removed.
+/// Compaction raises the offset durably before it removes a tombstone. After a reset, a follower
+/// adopts the leader's purge offset. When a follower opens a session, the end of its log is
+/// compared with the purge offsets of both logs; see [#mayHaveMissedTombstone].
+///
+/// A reset moves the follower's log to the quarantine, where it stays until the follower has copied
+/// that range of offsets again. [FollowerSessionManager] postpones the reset while the follower is
+/// in the ISR, or while the leader's own log is known to be corrupt.
+///
+/// A log also raises its purge offset in three other situations:
+///
+/// - In a salvage, because the rebuilt log can lack records that other replicas still have; see
+///   `LogRebuilder`.
+/// - Before a compacted log with gaps in its offsets truncates committed records. Suppose that a
+///   follower must truncate a key's latest record, and has already compacted away the previous one.
+///   The follower would have no value for the key, while the leader serves the previous one. The
+///   follower therefore raises its own purge offset above its end, which makes the leader reset it.
+/// - If it has lost the `compaction` file, which stores the purge offset. The end of the last gap
+///   in its offsets then serves as a substitute; see `OffsetGaps`. Gaps lie below the high
+///   watermark, so no in-sync replica is reset.
+///
+/// An unclean election can also invalidate an unfinished copy of a compacted log. Suppose that a
+/// key was written at offsets 10 and 90, and the leader has compacted offset 10 away. A follower
+/// that has copied up to offset 50 has neither record. If an unclean election now loses offset 90,
+/// the follower never gets a value for the key, although the new leader may still have offset 10.
+///
+/// To detect this case, a follower watches for gaps that compaction has left in the offsets that it
+/// copies. At each gap, it stores the leader's current high watermark as its *copied high
+/// watermark*. Each record missing from the gap was superseded by a newer record below the copied
+/// high watermark. Once the follower's log ends above that watermark, it therefore contains those
+/// newer records.
+///
+/// After an unclean election, the new leader checks each follower that was in neither the ISR nor
+/// the ELR. It resets the follower unless the follower's log ends above the follower's copied high
+/// watermark. The leader's own log may be an unfinished copy too, so the follower's log must also
+/// end above the leader's copied high watermark. A quorum recovery triggers the same check for
+/// every follower, because the recovered ISR may be outdated.
+///
 /// Tombstones below the purge offset stay until the expired offsets extend beyond it, so that
 /// raising it resets no in-sync replica.
 final class RecopyPolicy {

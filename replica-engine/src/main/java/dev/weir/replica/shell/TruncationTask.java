@@ -23,6 +23,13 @@ import java.util.function.Supplier;
 /// the disk. It has exclusive use of the log meanwhile: the partition does not append to, flush or
 /// reconfigure it.
 ///
+/// A restarted leader and its follower may both have lost the same committed record. If a third
+/// replica returns later with that record, the record looks uncommitted, and an ordinary truncation
+/// would destroy its last copy. The controller therefore notes when it elects a leader that may
+/// have restarted since it was last in sync. The latest such leader epoch is the *reopened epoch*.
+/// `RecordDisposer` keeps truncated records from before that epoch in the quarantine for 7 days, as
+/// *presumed uncommitted*.
+///
 /// Not thread-safe: confined to the partition's mailbox. Only the operation itself runs on another
 /// thread.
 final class TruncationTask {

@@ -36,6 +36,19 @@ import java.util.concurrent.TimeUnit;
 ///
 /// The same queries serve as a read barrier for other metadata; see [#confirmMetadata].
 ///
+/// A replaced leader lacks its successor's records, and so could return two false errors, each of
+/// which needs this confirmation. It could report a consumer's committed offset as out of range,
+/// and the consumer would reset its position. It could also report a gap in a producer's sequence
+/// numbers. The producer might then resend its batches under a new producer epoch, which stores
+/// them twice.
+///
+/// A partition's only replica needs no confirmation, because a successor would first have to copy
+/// the log from it.
+///
+/// `OffsetForLeaderEpoch`, which asks where an epoch ends, needs no confirmation either. A replaced
+/// leader rejects a client that knows a newer epoch. Any other client asks only about epochs that
+/// this leader knows, and the leader has all records of those epochs.
+///
 /// Thread-safe; never blocks. All state is confined to one executor.
 public final class LeadershipConfirmer {
 

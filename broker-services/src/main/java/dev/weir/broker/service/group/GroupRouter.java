@@ -36,6 +36,9 @@ import java.util.function.Predicate;
 /// Takes requests to a group's coordinator, which is the leader of the group's `__consumer_offsets`
 /// partition. Creates the topic when the first group needs it.
 ///
+/// A forwarded request is retried after any failure. The exception is a request to delete a group:
+/// if the first attempt may have been applied, the request fails with `CHANGE_OUTCOME_UNKNOWN`.
+///
 /// Thread-safe; never blocks.
 ///
 /// @param nodeId the id of this node

@@ -13,6 +13,13 @@ import java.util.UUID;
 ///
 /// The recovered metadata may lack uploads, a topic's tiering and even the bucket. It therefore
 /// proves neither that a record has expired nor that an object is garbage. Stateless.
+///
+/// Two rules apply until then:
+///
+/// - No object is deleted, because one that is still needed could look unused.
+/// - Reads below the local log start get a retriable error, because uploaded records could look
+///   expired, and consumers would skip them. Any topic may have been tiered, so this applies to all
+///   but the internal ones, which never are.
 public final class RecoveryHold {
 
     private RecoveryHold() {}

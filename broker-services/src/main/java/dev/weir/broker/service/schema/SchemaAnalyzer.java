@@ -22,6 +22,10 @@ import java.util.List;
 
 /// Parses and compares schemas within a fixed amount of work, and reports the results in the
 /// registry's terms. A call can take a second, so it belongs on the registry's thread pool.
+///
+/// An ordinary registration may change the text of a JSON schema, because only the text records
+/// which JSON Schema draft applies. If the schema needs draft 2020-12 but does not declare it, the
+/// coordinator adds a `$schema` keyword that names that draft. An import stores the text as given.
 final class SchemaAnalyzer {
 
     private static final int MAX_PATH_CHARS = 120;

@@ -25,6 +25,10 @@ import java.util.function.Function;
 /// Until the registry's topic exists, a request runs against an empty registry on this node. The
 /// topic is created only if the request turns out to change something.
 ///
+/// If a node has forwarded a change to the coordinator and does not learn the outcome, it sends the
+/// change again, unless the change is a deletion. Deleting the latest version twice would remove
+/// two versions.
+///
 /// Thread-safe; never blocks.
 final class SchemaRouter {
     private static final long TIMEOUT_MS = 20_000;

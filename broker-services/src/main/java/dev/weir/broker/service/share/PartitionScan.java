@@ -35,6 +35,10 @@ import java.util.function.Function;
 /// After an unclean election, the log may differ from the one that the group has read. If the
 /// leader epoch has changed, the scan therefore first checks that the group's position is still
 /// valid. If the epoch changes again during the scan, it fails with `NO_LEADER` and is retried.
+///
+/// If a batch is corrupt on all replicas, scans stop before it and the group reports the error. If
+/// the batch became corrupt only after it was scanned, its records stay unfinished, but the group
+/// delivers the records that follow it.
 final class PartitionScan {
 
     /// The time for a scan, apart from its wait for records.

@@ -11,6 +11,14 @@ import java.util.function.IntPredicate;
 
 /// The stage of one partition's reassignment. Each stage names the condition that the reassignment
 /// is waiting for. The controller acts on the stage, and status reports describe it.
+///
+/// A leader cannot push a corrupt batch, so a reassignment is reported as blocked if no in-sync
+/// replica is intact. A node receives only a limited number of partitions at a time, and a blocked
+/// one does not count toward that limit.
+///
+/// A reassignment that only removes replicas copies nothing, so it could delete the last intact
+/// copy unnoticed. If only one replica is to remain, its log is therefore verified first. Two or
+/// more remaining replicas are not verified, because they can repair each other.
 public sealed interface ReassignmentStage {
 
     /// The new replicas have not been added yet, because their nodes are receiving other

@@ -9,6 +9,10 @@ package dev.weir.replica.core.replication;
 /// was rebuilt with `weir recover-quorum` may assign an epoch that the lost quorum had already
 /// used. Two leaders may then have written different records in the same epoch (ADR 0045).
 ///
+/// A follower that opens a session after a recovery sends the checksums for its last epoch. If the
+/// leader's batches differ, the leader responds with `Diverged`. The follower then truncates all
+/// records of that epoch, and repeats the comparison with the previous epoch.
+///
 /// Each `long` holds two checksums of one batch, or is 0 if the log lacks the batch:
 ///
 /// - The high 32 bits cover the header fields that compaction preserves.

@@ -25,6 +25,36 @@ import java.util.SequencedMap;
 /// producer id and epoch. While a transaction is open, the participant keeps asking the coordinator
 /// for its outcome, so that the transaction cannot hang.
 ///
+/// These rules handle messages that arrive late:
+///
+/// - A participant registers again whenever it discards a grant, and the coordinator removes it
+///   only if it has not registered since. Otherwise a late grant or removal could apply to a newer
+///   registration.
+/// - A denial ends an open transaction only if no grant has arrived since the query. Otherwise the
+///   denial could be older than the transaction.
+/// - An abort discards the grant, and every initialization begins with an abort. Otherwise a grant
+///   could survive when a legacy client takes over the transactional id.
+///
+/// An initialization waits until the participants have acknowledged all earlier outcomes, so that a
+/// restarted application finds its last commit. It does not wait for a participant without a
+/// leader. A new partition leader therefore reports no last stable offset, and a new group
+/// coordinator no offsets, until it knows the state of its transactions.
+///
+/// The participants include partitions that the producer last used long ago. If such a partition
+/// had to replicate its whole log before acknowledging, stuck replication there would keep the
+/// application from starting. A participant therefore waits only until this producer's markers are
+/// replicated. A stuck partition thus delays an initialization only if one of the producer's
+/// transactions still lacks a replicated marker there. Kafka waits in that case too.
+///
+/// Sometimes a participant cannot guarantee that an outcome is safely stored. It then sends a
+/// *provisional* acknowledgement, which lets the initialization complete, but makes the coordinator
+/// keep the outcome for the participant's next leader. This happens in two cases:
+///
+/// - The participant is a new leader that is alone in the ISR, and may have lost records that
+///   another replica still has.
+/// - The participant is below `min.insync.replicas`, and is holding back its readers, so that they
+///   cannot see the state from before the outcome.
+///
 /// Deterministic and not thread-safe. All times are monotonic milliseconds.
 ///
 /// @param <W> the type of writes, such as batches or offset commits

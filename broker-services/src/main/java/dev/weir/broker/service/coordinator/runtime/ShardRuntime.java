@@ -20,6 +20,10 @@ import java.util.function.Consumer;
 /// leader epoch. It replays the log, then processes events, appends the resulting records and
 /// delivers the responses and other effects until it is closed.
 ///
+/// A shard's state is never rolled back. After an append has failed for good, the shard is
+/// discarded and a new one is loaded. If the failed append may still commit, a replay could miss
+/// its records, so the reload waits for the next leader epoch.
+///
 /// Not thread-safe: used only on the coordinator thread.
 final class ShardRuntime<
                 S extends CoordinatorShard<E, F, R>, E, F extends CoordinatorShard.Effect, R>

@@ -48,6 +48,12 @@ import java.util.stream.Stream;
 /// The transaction coordinator ignores the request if it has already logged a commit. With either
 /// outcome, the next consumer resumes at the correct offset.
 ///
+/// If the shard's log has lost an application's last transaction, the shard would give the
+/// restarted application outdated offsets. After a provisional acknowledgement (see
+/// [TransactionParticipant]), it therefore returns no offsets until it knows that its log is
+/// complete; see `LogConfirmation`. All groups of the shard must wait, because it cannot tell which
+/// groups took part in a lost transaction.
+///
 /// Not thread-safe: driven by its [GroupCoordinatorShard], which creates it on first use.
 final class GroupTransactions implements TransactionParticipant.Host<GroupTransactions.Write> {
 

@@ -36,6 +36,11 @@ import java.util.concurrent.Semaphore;
 
 /// Gives an empty partition the remote log that `weir backup restore` has copied into the cluster's
 /// object store (ADR 0068). Thread-safe.
+///
+/// The copied objects and their manifest always have version 2^32. The target's empty partition has
+/// a far lower version, and objects above the committed version are never garbage, so the target
+/// keeps them. When an interrupted restore resumes, it skips the partitions that have reached
+/// version 2^32.
 public final class RemoteLogAttachService {
     /// Bounds the requests that wait for the object store.
     private static final int MAX_PENDING = 64;

@@ -29,6 +29,13 @@ import java.util.concurrent.atomic.AtomicLong;
 /// delay. This class starts the delay, deletes the objects when it has passed, and then removes the
 /// tombstone. All steps can be repeated, so two nodes may overlap.
 ///
+/// The tombstone is removed when a listing finds no more objects. An upload that was in progress
+/// can add objects after the topic's deletion, so this final listing must begin at least 10 minutes
+/// after the topic was deleted.
+///
+/// If the topic becomes tiered again before the purge, only the tombstone is removed. The leaders
+/// then collect the old objects as garbage.
+///
 /// [#check] is called by one thread, and does not block.
 final class TombstonePurger {
 

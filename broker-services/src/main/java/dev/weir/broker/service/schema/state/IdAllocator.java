@@ -29,6 +29,24 @@ import java.util.random.RandomGenerator;
 /// registrations. The allocator instead skips a random number of ids and resets the id clock. A
 /// cluster in which no node has restarted cannot have been restored, so it skips nothing.
 ///
+/// No block satisfies both rules when, for example, a burst of registrations has caught up with the
+/// id clock. Waiting for the clock would then limit registrations to one per second. The reset
+/// moves the id clock to a value above the new block. A rollback would undo this reset too, so the
+/// skip has a random length, which makes choosing the same ids again unlikely.
+///
+/// After a rollback, the protection of a forgotten id depends on when it was assigned:
+///
+/// - Ids that were assigned between the snapshot and the next reset are never assigned again, if
+///   the wall clock is correct and the old nodes stopped before the restored ones started.
+/// - Ids that were assigned after that reset are protected only by the random skip. Runs of *m*
+///   forgotten and *n* new ids overlap with a probability of at most about (*m* + *n*) / 1,855,000.
+/// - Ids that an import has chosen are not protected.
+///
+/// A coordinator skips ahead to the id clock for its first block, so a wall clock that is far ahead
+/// could use up all remaining ids. Each such skip, like each random skip, is therefore limited to a
+/// fraction of the ids that remain below 1,900,000,000. The id clock normally reaches that number
+/// after about 60 years. The 247 million ids above it are assigned without either kind of skip.
+///
 /// Not thread-safe: used only on the coordinator thread.
 public final class IdAllocator {
 

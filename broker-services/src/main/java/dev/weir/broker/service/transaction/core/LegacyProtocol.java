@@ -13,6 +13,19 @@ import java.util.OptionalLong;
 /// producer epoch for all its transactions, and opens each with AddPartitionsToTxn or
 /// AddOffsetsToTxn (KIP-98).
 ///
+/// A producer counts as such a *legacy* client if its first action after initializing is one of
+/// these two requests. The version of its EndTxn requests is not a reliable sign, because Flink
+/// uses an old version even to commit the transactions of a non-legacy client.
+///
+/// A grant is valid for one transaction, and the next transaction opens only when all participants
+/// have acknowledged the previous outcome. An outcome of an earlier epoch cannot be mistaken for
+/// the new transaction's, so participants that have only such outcomes left to acknowledge are not
+/// waited for. [ParticipantSet] calls them *retired*.
+///
+/// A delayed duplicate of a batch could join a later transaction, and only its sequence number
+/// reveals the duplicate. A partition therefore keeps a transactional producer's sequence numbers
+/// beyond the usual 24 hours, until 10,000 other producers have written there.
+///
 /// Not thread-safe: used only on the coordinator thread.
 final class LegacyProtocol implements TransactionProtocol {
 

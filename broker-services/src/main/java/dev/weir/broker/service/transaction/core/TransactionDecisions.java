@@ -14,6 +14,22 @@ import java.util.OptionalLong;
 /// stores each decision to commit or abort, and resends the decision until all partitions and
 /// groups in the transaction have acknowledged it.
 ///
+/// When the epochs of a producer id run out, the next identity has a new producer id. It starts at
+/// epoch 1, because Flink takes epoch 0 to mean that the transactional id is new.
+///
+/// The participants' acknowledgements are written to the log once the producer has been idle for 30
+/// seconds. If the coordinator fails before that write, its successor sends the outcomes again. A
+/// legacy client would then have to wait for new acknowledgements before beginning its next
+/// transaction. For such a client, they are therefore written after 100 ms.
+///
+/// An outcome is dropped once all participants have acknowledged it. If an unclean election then
+/// loses the marker, the partition's new leader finds the transaction open and sends a query. In
+/// two cases, the coordinator can tell even without the outcome that the transaction was committed:
+///
+/// - It was the client's last transaction, and the client is not a legacy client.
+/// - The client is a legacy client, and this coordinator has seen all transactions of its epoch
+///   commit.
+///
 /// Not thread-safe: used only on the coordinator thread.
 final class TransactionDecisions {
 

@@ -17,6 +17,11 @@ import java.util.function.Predicate;
 /// equal up to the end of the latest leader epoch that both contain. The last epoch alone is not
 /// enough, because a former leader can return with more records of an earlier one. Immutable.
 ///
+/// A quorum recovery can reuse leader epochs, so equal epochs do not prove that the records are the
+/// same. After such a recovery, the group uses a checksum to check that the leader has the last
+/// batch that the group scanned. If the leader lacks that batch, the group starts again at the log
+/// start offset.
+///
 /// @param leaderEpoch the epoch of the leader that had this log, or -1 if it is unknown
 /// @param epochs the log's latest [LogTail#MAX_EPOCHS] epochs, and `leaderEpoch` even if it had no
 ///   records yet; empty until a leader has reported them
