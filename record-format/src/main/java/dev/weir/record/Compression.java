@@ -5,6 +5,9 @@ import java.util.Locale;
 import java.util.Optional;
 
 /// The compression codec of a record batch. Each codec uses the same framing as Kafka's clients.
+///
+/// The libraries for Snappy and Zstandard contain native code. On a platform for which they have
+/// none, only Snappy falls back to Java.
 public enum Compression {
     NONE(0),
     /// The gzip format (RFC 1952), implemented by the JDK.

@@ -31,6 +31,9 @@ import java.util.concurrent.Future;
 /// message is a response without records. The stream's handler does not see them, so they affect
 /// none of its timeouts and limits.
 ///
+/// A proxy can still close an idle `Watch` of the health service, which gets no keepalive messages,
+/// and a stream whose client has stopped reading, once its flow-control window is full.
+///
 /// Thread-safe. It works only on the client listener, which starts each call on its event loop.
 ///
 /// @param intervalMs 0 disables keepalive messages

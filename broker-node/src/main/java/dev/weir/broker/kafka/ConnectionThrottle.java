@@ -35,6 +35,10 @@ import java.util.concurrent.TimeUnit;
 /// `THROTTLING_QUOTA_EXCEEDED`.
 ///
 /// Event loop only, except for [#onResponse] and [#runTimed].
+///
+/// A waiting Produce request also holds up a new SASL login behind it. If the client's session ends
+/// during the wait, the connection is closed, and the client retries. Clients log in again shortly
+/// before the end, so this takes a delay of more than about a tenth of the session's length.
 final class ConnectionThrottle {
 
     /// Limits `throttle_time_ms`, because a client's own pause does not end when its quota is

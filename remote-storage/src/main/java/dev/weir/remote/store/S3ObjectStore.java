@@ -44,6 +44,10 @@ import java.util.regex.Pattern;
 ///
 /// Error messages are stripped of credentials. The AWS SDK never logs below `INFO`, because its
 /// debug messages contain session tokens.
+///
+/// It has not been tested with Amazon S3. The manual's IAM policy and server-side encryption were
+/// tried only on MinIO, and SSO profiles and the lookup of an EC2 instance's region only with
+/// mocks.
 final class S3ObjectStore implements ObjectStore {
 
     private static final Duration BASE_TIMEOUT = Duration.ofSeconds(20);

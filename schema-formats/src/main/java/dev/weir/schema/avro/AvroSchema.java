@@ -28,6 +28,9 @@ import java.util.Set;
 ///
 /// Parsing calls the internal method `Parser.parseInternal`, so check it when you upgrade Apache
 /// Avro.
+///
+/// Apache Avro prints the alias `.Name` as `Name`. In a stored text, a type with a namespace
+/// therefore cannot have an alias without one.
 public final class AvroSchema implements ParsedSchema {
 
     private final AvroType root;

@@ -14,6 +14,10 @@ import java.util.stream.Stream;
 /// exception at a limit. Counting `charAt` is not enough, because `(|)(|)(|)...` backtracks without
 /// reading. [PatternTranslator] therefore adds a [#PROBE] to every operator. The matcher then does
 /// little work, and adds only a few stack frames, between two calls.
+///
+/// The limit on the stack allows a few hundred repetitions of a group of variable length. That
+/// restricts the patterns with lookaround or backreferences, for which [EcmaPattern] has no other
+/// engine.
 final class BacktrackingRegex {
 
     /// An empty lookahead. It always matches, and with transparent bounds it calls `length`.

@@ -30,6 +30,9 @@ import java.util.stream.Stream;
 ///
 /// Blocked users are listed in the cluster metadata, so the code that creates the registry must
 /// subscribe it to metadata changes. Thread-safe; never blocks.
+///
+/// Only the client port is tracked, so the list of connections omits the console's own port. A
+/// browser's connection to the client port is listed with its first user.
 public final class ClientConnectionRegistry implements ImageListener {
 
     private static final int MAX_CLIENT_ID_LENGTH = 255;

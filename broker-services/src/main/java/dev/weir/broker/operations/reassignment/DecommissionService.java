@@ -32,6 +32,9 @@ import java.util.concurrent.CompletionStage;
 ///
 /// Thread-safe. All calls require `ALTER` on the cluster. A rejected request throws, or fails its
 /// stage with, an [ApiException].
+///
+/// Cancelling does not undo finished steps. Replicas that have moved stay on their new nodes until
+/// the next balance, and a vote that was handed over is not returned.
 public final class DecommissionService {
     private final MetadataSource metadata;
     private final AccessControl access;

@@ -31,6 +31,9 @@ import java.util.stream.Collectors;
 ///
 /// Replicas move only between nodes that can currently accept new replicas. Partitions that are
 /// being reassigned or have no leader are not moved. Each plan uses a new instance.
+///
+/// Racks come before equal counts, so if the racks have different numbers of nodes, the nodes of a
+/// small rack can get more replicas than the others.
 final class ReplicaBalancer {
     /// A safety limit. A step for one goal can enable a step for another, but rarely more than
     /// twice.

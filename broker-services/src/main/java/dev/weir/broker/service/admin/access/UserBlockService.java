@@ -23,6 +23,10 @@ import java.util.stream.Stream;
 ///
 /// A console session ends only if it is checked during the block, so a session that was idle
 /// throughout can be valid again afterwards.
+///
+/// A blocked user's Kafka consumers stay in their groups until their sessions time out. Kafka's
+/// `Admin.removeMembersFromConsumerGroup` removes the members of a classic group earlier, but not
+/// those with `group.protocol=consumer`.
 public final class UserBlockService {
 
     private static final ItemType<String> NAMES =

@@ -23,6 +23,9 @@ import java.util.function.Function;
 /// Changes are idempotent: if a call fails or its deadline passes between two steps, repeating the
 /// call continues with the remaining steps. A rejected request throws, or fails its stage with, an
 /// [ApiException].
+///
+/// Validation cannot tell whether the quorum leader can reach a new voter. If it cannot, the step
+/// fails with `VOTER_NOT_READY` although a dry run has passed, and the voters stay as they were.
 public final class VoterChangeService {
     /// The largest supported quorum. Every further voter slows down each commit.
     public static final int MAX_VOTERS = 9;
