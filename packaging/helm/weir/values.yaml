@@ -75,7 +75,7 @@ service:
   loadBalancerClass: ""
   externalTrafficPolicy: ""
   # Allows NodePort and LoadBalancer although the client port does not require TLS. Everyone who can reach the service
-  # then has full access.
+  # then has full access. The chart cannot check an ingress or a service that you add yourself.
   allowInsecure: false
 
 # The service for clients of the schema registry, many of which do not retry. It includes only ready pods. It leads to

@@ -25,6 +25,8 @@ public interface ReplicaSalvage {
     record Scan(boolean hasLostData, List<IntactOffsetsSummary> logs) {}
 
     /// Returns whether the replica is known to have corrupt records. Reads no file.
+    ///
+    /// Corruption is known only if a read or the scrubber has found it since the node last started.
     CompletableFuture<Boolean> isCorrupt();
 
     /// Closes the replica's log, if it is open, and reports it as lost. The replica stays offline

@@ -15,6 +15,10 @@ import java.util.UUID;
 /// backup has that record, or a later record with the same key. A key whose last record is a
 /// tombstone may also be absent altogether.
 ///
+/// If the leader has changed and the older backup is older than `delete.retention.ms`, a deleted
+/// key cannot be told from a lost one, so the older backup is kept as a former version. More
+/// frequent runs avoid this.
+///
 /// The check holds a bounded number of keys in memory, and reads the segment files several times if
 /// the keys do not all fit. Not thread-safe.
 final class CompactionCheck {

@@ -30,6 +30,11 @@ import java.util.stream.Stream;
 ///
 /// A topic that an application purges all the time, such as a repartition topic of Kafka Streams,
 /// therefore holds a whole grace period of records in the backup, unless `--exclude` leaves it out.
+///
+/// To undo a removal in the topic itself, an operator stops its clients and runs a backup. That
+/// backup must be complete, and `weir backup verify` must show the same `AS OF` time for the topic
+/// and the version. The operator then deletes the topic and restores the version, with `--config`
+/// to correct a retention that was shortened by mistake.
 final class RemovedRecordsKeeper {
     static final Duration GRACE_PERIOD = Duration.ofDays(7);
 

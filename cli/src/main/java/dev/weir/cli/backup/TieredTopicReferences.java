@@ -18,6 +18,10 @@ import java.util.stream.Collectors;
 
 /// Decides which topics a run of `weir backup create --skip-tiered-records` leaves in the cluster's
 /// bucket, and reads how far they are uploaded. It does not access the bucket.
+///
+/// A run saves new group offsets only once the records before them are uploaded. While producers
+/// write, the backup is therefore normally `behind`, and its group offsets lag by up to twice
+/// `remote.log.upload.interval.ms` plus the time between runs.
 final class TieredTopicReferences {
     private final Admin admin;
     private final BackupListener listener;

@@ -99,6 +99,9 @@ final class SourceClusterClient implements AutoCloseable {
 
     /// Binds a topic's name to the id in the latest metadata. From then on, fetches read only that
     /// topic, and [#refresh] fails if another one has the name. Kafka has topic ids since 2.8.
+    ///
+    /// Kafka 2.8 and 3.0 cannot fetch by id, so with them a recreated topic is noticed only at the
+    /// next refresh, which a migration makes every 10 seconds.
     void pin(String topic) {
         var id = latestTopicIds.get(topic);
         if (id != null) {

@@ -537,6 +537,8 @@ public final class CompactionTask implements Runnable {
     }
 
     /// Returns the indexes of the superseded records and expired tombstones of a batch.
+    ///
+    /// Records without a key, which were written before compaction was enabled, are kept.
     private BitSet findObsolete(RecordBatch batch) {
         var obsolete = new BitSet();
         if (batch.baseOffset() < scannedEndOffset) {

@@ -9,6 +9,9 @@ package dev.weir.common.limits;
 /// its IP address and client id. All client ids at one address share the memory allowed for that
 /// address. Immutable.
 ///
+/// Clients choose their own ids, so the clients at one address are protected only from each other's
+/// mistakes, and not from attacks.
+///
 /// @param name the user name or IP address; empty for [#SYSTEM] and [#UNKNOWN]
 /// @param clientId the client id, truncated to [#MAX_CLIENT_ID_LENGTH] characters; empty unless
 ///   `kind` is [Kind#ADDRESS], or it names one of the owner's queues in a thread pool

@@ -40,6 +40,9 @@ import java.util.concurrent.CompletionException;
 /// acknowledged or have failed, so its counts are exact, and a caller stops by not starting the
 /// next one.
 ///
+/// A failed write is noticed only at the end of its step, so records that follow it may already be
+/// in the target.
+///
 /// Keys, values and headers are copied unchanged. Timestamps are new, so that the target's
 /// retention does not delete the copies at once. A key selects the target partition as it does for
 /// any producer. Records without a key go to the source partition's number modulo the target's

@@ -25,6 +25,9 @@ import java.util.function.Function;
 /// compact byte array ([PackedFields]) between requests. The text that describes a client is stored
 /// once for all of that client's ids.
 ///
+/// Kafka's Java producer derives its default `client.id` from the transactional id, so each id then
+/// has its own text. Setting `client.id` more than doubles the number of ids that fit.
+///
 /// The serialization is lossless. Deserializing an idle id's state for a request is not subject to
 /// the coordinator's memory limit.
 ///
