@@ -30,6 +30,9 @@ import java.util.concurrent.locks.LockSupport;
 /// again after each leader change. The task does not decide whether previously backed-up data is
 /// deleted; [BackupPruner] does.
 ///
+/// After a divergence, the whole partition is copied again. Unclean elections are too rare to
+/// justify a search for the offset at which the logs diverged.
+///
 /// One thread at a time runs the task, and any thread may read its progress.
 final class PartitionBackupTask {
     /// The number of bytes after which progress is made durable.

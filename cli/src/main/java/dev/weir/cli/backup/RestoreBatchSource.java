@@ -19,6 +19,9 @@ import java.util.Deque;
 ///
 /// The same backup always yields the same batches. A restore that resumes after an interruption can
 /// therefore compare them with those that it has already written. Not thread-safe.
+///
+/// The producer ids must be removed because the target cluster assigns the same ids again, to other
+/// producers.
 final class RestoreBatchSource implements AutoCloseable {
     private final PartitionBackup partition;
     private final BackupBatchReader reader;

@@ -18,6 +18,9 @@ import java.util.function.Function;
 ///
 /// A tool that removes unreferenced classes must be told to keep this one.
 ///
+/// The API's interfaces are not sealed, because without Java modules their implementations would
+/// have to be in the API's package.
+///
 /// Thread-safe.
 public final class ClientFactory
         implements BiFunction<

@@ -32,6 +32,9 @@ import io.netty.util.AsciiString;
 /// call per connection. Otherwise HTTP/2 would flush window updates after each read and gRPC would
 /// flush responses one task later, and each flush would wake the peer. Clients have few writes to
 /// combine, so for them consolidation costs more than it saves.
+///
+/// Frames of 1 MiB would gain nothing more, and would make the peer wait for its flow-control
+/// window.
 public final class LargeHttp2Frames {
 
     /// The largest frame that a peer may send, in bytes: enough for a typical batch and its

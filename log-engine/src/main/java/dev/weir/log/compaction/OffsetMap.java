@@ -20,6 +20,9 @@ import java.util.function.Predicate;
 /// The table is far larger than the processor's caches. Keys are therefore handled in *chunks*,
 /// whose slots are loaded together, so that their cache misses overlap.
 ///
+/// A lookup compares about ten slots, so it mistakes another key for its own with a probability of
+/// about `2^-85`.
+///
 /// Not thread-safe, but may be passed between threads.
 final class OffsetMap implements AutoCloseable {
 

@@ -19,6 +19,9 @@ import java.util.TreeMap;
 /// id in between counts as possibly evicted. Counters increase, so a new producer's id is normally
 /// above that range.
 ///
+/// A range does not cover a producer that continues as another user after it was dropped, because
+/// its id then has another tag.
+///
 /// Not thread-safe.
 final class DroppedProducers {
 

@@ -43,6 +43,9 @@ import java.util.stream.Stream;
 ///
 /// If no owner holds more than 1/8 of the limit, the last two cases evict from all owners.
 ///
+/// Each replica evicts on its own, so a new leader may not know an idle producer that the previous
+/// leader knew.
+///
 /// Thread-safe and deterministic. An ordinary append of a known producer does not need the lock.
 public final class ProducerStateBudget {
 

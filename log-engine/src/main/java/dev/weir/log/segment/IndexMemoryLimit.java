@@ -21,6 +21,9 @@ import java.util.function.ToIntFunction;
 /// batches of the segment. The index files on disk keep all entries, so a read or a repair can
 /// still look up a dropped entry.
 ///
+/// N is the same for all topics of the directory, so one user's data can make the other users'
+/// reads of older records slower.
+///
 /// Thread-safe.
 public final class IndexMemoryLimit {
 

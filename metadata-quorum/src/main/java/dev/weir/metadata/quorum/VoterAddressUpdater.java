@@ -25,6 +25,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// that they exchange. The leader records a newly announced address only if the voter responds
 /// there and no longer responds at its old address.
 ///
+/// A copy of a voter's disk whose entry in `quorum.voters` was edited cannot be told from a voter
+/// that has moved. It can therefore replace the voter while the original is down.
+///
 /// Thread-safe.
 final class VoterAddressUpdater {
     private static final Logger LOG = LoggerFactory.getLogger(VoterAddressUpdater.class);

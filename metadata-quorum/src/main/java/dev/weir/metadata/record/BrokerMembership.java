@@ -6,6 +6,9 @@ import dev.weir.common.StableConstants;
 /// A broker's stage in its life as a cluster member, from joining to being decommissioned.
 /// Restarting the broker does not change the stage, whereas it can change whether the broker is
 /// fenced.
+///
+/// [#JOINING] is stored, and not inferred from a lack of replicas, because an operator may have
+/// emptied a node on purpose.
 @StableConstants
 public enum BrokerMembership {
     /// The broker joined a cluster that already had partitions, and has not received its share yet.

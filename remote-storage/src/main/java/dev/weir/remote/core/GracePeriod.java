@@ -19,6 +19,9 @@ import java.util.Optional;
 /// If a second cluster runs on copied disks while the original is stopped, it cannot know that it
 /// is a copy. Every cluster therefore applies the delay, which gives operators time to restart the
 /// original.
+///
+/// The time of a manifest could not replace the checkpoints, because an empty remote log has no
+/// manifest, and a listing does not show which manifests were committed.
 public final class GracePeriod {
 
     /// Garbage outlasts the delay by at most the time between two checkpoints.

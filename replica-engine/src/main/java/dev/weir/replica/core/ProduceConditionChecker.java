@@ -22,6 +22,12 @@ import java.util.function.BooleanSupplier;
 /// stored an earlier attempt of the batch could be elected again, and the batch would be stored
 /// after all.
 ///
+/// Any user who may write to a partition can make its conditions fail. A conflict on a key reveals
+/// that the key was written, which is why that condition needs `READ`.
+///
+/// Conditions do not reuse `keep_offsets`, which needs `ALTER_CONFIGS`, forbids producer ids, and
+/// skips the rules for keys and timestamps.
+///
 /// Not thread-safe: owned by the replica's state machine.
 final class ProduceConditionChecker {
 

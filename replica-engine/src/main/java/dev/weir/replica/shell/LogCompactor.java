@@ -21,6 +21,9 @@ import java.util.function.IntConsumer;
 ///   IDLE ──▶ QUEUED (for the permit) ──▶ RUNNING ⇄ DONE ──▶ IDLE
 /// ```
 ///
+/// A restart forgets that a pass had no space for all keys. The rest of the log is then compacted
+/// only when the log is next due.
+///
 /// Not thread-safe: confined to the partition's mailbox.
 final class LogCompactor {
 

@@ -26,6 +26,11 @@ import java.util.function.Predicate;
 /// over the directory. Each round therefore also checks a few watched partitions. If one of them
 /// fails the check, all partitions are checked.
 ///
+/// Until the next check, records can be written to a deleted file and acknowledged. The node
+/// restores them through its open file descriptor, unless the process dies first. The deletion of a
+/// segment that was written entirely in the last second before a crash cannot be detected, because
+/// no checkpoint shows that it existed.
+///
 /// Thread-safe. All methods may block on the disk.
 final class FileCheckScheduler implements AutoCloseable {
     /// Up to this number of partitions, polling costs too little to start a watcher.

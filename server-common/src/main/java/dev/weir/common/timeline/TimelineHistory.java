@@ -18,6 +18,9 @@ import java.util.UUID;
 /// saw. One kind of restore is not detected: a machine that resumes from a snapshot of its memory
 /// continues its timeline.
 ///
+/// A node that was away for more than [#MAX_TIMELINES] timelines cannot make the check, and keeps
+/// its unassigned replicas as orphans.
+///
 /// @param formationId the id of the cluster's first timeline; empty until a controller has started
 ///   one
 /// @param timelines the timelines that lead to the current metadata, oldest first and at most

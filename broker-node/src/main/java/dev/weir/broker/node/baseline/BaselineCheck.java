@@ -32,6 +32,9 @@ import java.util.stream.Stream;
 /// The node's own metadata log is not enough to decide: an observer has none, and the cluster may
 /// have raised its level while the node was down. The check therefore also asks the other nodes.
 /// The methods block.
+///
+/// The check finds only nodes that respond. If a node of an older version starts later, it either
+/// halts at the new level, or is the controller and rejects the registration of the new nodes.
 public final class BaselineCheck {
 
     /// An empty file in the data directory of a node that has registered at the baseline or above.

@@ -27,6 +27,9 @@ import java.util.UUID;
 /// which does not protect the records that were committed after the save. If the leader is also
 /// restored from a copy that lacks those records, the follower can truncate them.
 ///
+/// If the directory's list of incarnations is unknown, because its marker was corrupt or the list
+/// has overflowed, the directory counts as up to date.
+///
 /// Not thread-safe; images arrive one at a time.
 public final class DataRollbackDetector implements ImageListener {
 

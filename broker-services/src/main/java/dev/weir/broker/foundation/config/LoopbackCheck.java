@@ -19,6 +19,9 @@ import java.util.stream.Stream;
 ///
 /// The peers are the other entries of `quorum.voters` and those of `cluster.bootstrap`. Their names
 /// are resolved only if one of this node's addresses is on loopback.
+///
+/// Each node checks itself, because only it knows which addresses belong to its machine. A check by
+/// the controller would also depend on which node registers first.
 public final class LoopbackCheck {
 
     private static final Logger LOG = LoggerFactory.getLogger(LoopbackCheck.class);

@@ -20,6 +20,11 @@ import java.util.UUID;
 /// - Reads below the local log start get a retriable error, because uploaded records could look
 ///   expired, and consumers would skip them. Any topic may have been tiered, so this applies to all
 ///   but the internal ones, which never are.
+///
+/// Two alternatives were rejected. Listing the bucket's topics makes untiered topics wait for the
+/// bucket, and protects nothing if the bucket's URL was lost too. Storing the remote log's version
+/// with each log's start offset would hold only the affected partitions, but replication, salvage
+/// and retention would all have to carry that version.
 public final class RecoveryHold {
 
     private RecoveryHold() {}

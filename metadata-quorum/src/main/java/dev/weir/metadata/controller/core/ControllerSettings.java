@@ -3,6 +3,10 @@ package dev.weir.metadata.controller.core;
 
 /// The controller's timeouts and limits.
 ///
+/// The limits on batches in flight must stay far below the number of pending requests that Ratis
+/// accepts. Otherwise Ratis could reject one proposal for lack of capacity, and still commit a
+/// later one that depends on it.
+///
 /// @param sessionTimeoutMs the time without a heartbeat after which a broker is fenced
 /// @param tickMs the interval of [ControllerEvent.Tick]; a late tick indicates that the controller
 ///   itself was paused

@@ -33,7 +33,9 @@ import java.util.UUID;
 /// The order does not affect safety (ADR 0011): a waiting partition simply keeps the state that it
 /// had before the failure was detected. Used only by the controller; nothing is persisted.
 ///
-/// Each broker's heartbeat names up to 512 recently written partitions.
+/// Each broker's heartbeat names up to 512 recently written partitions. A user who writes to more
+/// partitions of a broker than that can displace the partitions of other users from the report.
+/// These then recover with the remaining partitions.
 final class ReconciliationScheduler {
     /// Up to this many changes are made in one batch, regardless of writes.
     static final int SMALL_BATCH_RECORDS = 256;

@@ -27,6 +27,10 @@ import java.util.UUID;
 /// clients may already use the numbers that those changes assigned. To avoid assigning a number
 /// twice, the new metadata skips ahead in leader epochs, producer ids, broker registration numbers
 /// and metadata offsets.
+///
+/// Partition epochs need no gap, because only brokers hold them, in memory, and every broker
+/// restarts. The gap in leader epochs is certain to exceed 50 skips that the lost metadata has made
+/// with [EpochSkip], or 500 after a rollback.
 public final class RecoveredImage {
     private static final long SKIPPED_PRODUCER_IDS = 1_000_000_000_000L;
 

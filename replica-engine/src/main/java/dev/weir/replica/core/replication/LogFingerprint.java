@@ -18,6 +18,9 @@ package dev.weir.replica.core.replication;
 /// - The high 32 bits cover the header fields that compaction preserves.
 /// - The low 32 bits cover the records. They are 0 if compaction may have removed some records.
 ///
+/// The samples miss a reused epoch if each of the two batches is equal in both histories, is
+/// corrupt, or has been removed from one of the logs.
+///
 /// @param firstBatch the checksums of the epoch's first batch, chosen because compaction never
 ///   removes it
 /// @param lastBatch the checksums of the follower's last batch, chosen because retention deletes

@@ -21,6 +21,13 @@ import java.util.UUID;
 ///
 /// A new cluster is created only if every configured node has responded. A majority is not enough,
 /// because a node that does not respond may hold the only copy of an existing cluster.
+///
+/// Without `cluster.id`, an empty node joins whichever cluster runs at the configured addresses,
+/// provided that the nodes trust each other's certificates.
+///
+/// The node that forms a cluster can lose its disk while a peer is still storing its decision, and
+/// then decide again. This is safe: the two sets of voters differ only in directories that no
+/// longer exist, so any two majorities of existing directories intersect.
 public final class FormationRules {
     /// The outcome of one round.
     public sealed interface Decision {

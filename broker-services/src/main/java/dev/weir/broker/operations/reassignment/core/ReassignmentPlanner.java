@@ -25,6 +25,9 @@ import java.util.function.ToIntFunction;
 ///
 /// If a placement goal cannot be met, such as putting replicas in different racks, the plan only
 /// includes a warning. Disk space is the only hard limit; see [PlacementPlan#withoutSpace].
+///
+/// A plan does not take the nodes' limits on replicas into account. The controller rejects a
+/// reassignment that would exceed one.
 public final class ReassignmentPlanner {
     /// How long a decommission waits for a node that has already received data before it chooses
     /// another. A restart takes less time.

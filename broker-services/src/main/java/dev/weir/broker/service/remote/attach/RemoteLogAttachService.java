@@ -41,6 +41,11 @@ import java.util.concurrent.Semaphore;
 /// a far lower version, and objects above the committed version are never garbage, so the target
 /// keeps them. When an interrupted restore resumes, it skips the partitions that have reached
 /// version 2^32.
+///
+/// The restored batches keep their producer ids. The target may have assigned the same ids already,
+/// so skipping ids would not keep the producers apart. Instead, the leader starts with empty
+/// producer state, and each chunk lists its own aborted transactions. No node validates the
+/// restored records, which is why the caller needs `ALTER` on the cluster.
 public final class RemoteLogAttachService {
     /// Bounds the requests that wait for the object store.
     private static final int MAX_PENDING = 64;

@@ -16,6 +16,8 @@ import java.util.List;
 /// occupy the CPU and the network only briefly, and a fast one has several large requests in
 /// flight.
 ///
+/// One reader gets at most about one window in the time that a request to the store takes.
+///
 /// Not thread-safe: used under the lock of the [DownloadScheduler].
 record ReadAhead(DownloadScheduler downloads, PartLocator locator) {
 

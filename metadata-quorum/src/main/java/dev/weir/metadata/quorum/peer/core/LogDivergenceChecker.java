@@ -9,6 +9,9 @@ import java.util.List;
 /// majority has lost entries and has used a term again, so entries are compared by a checksum that
 /// covers the random id of the process that proposed them. Equal batches imply equal logs before
 /// them. A voter therefore samples only its last committed batch, and the batches after it.
+///
+/// A divergence stays undetected if the other voter is so far ahead that it has purged the sampled
+/// entries, and its metadata history no longer reaches back to them.
 public final class LogDivergenceChecker {
 
     private LogDivergenceChecker() {}

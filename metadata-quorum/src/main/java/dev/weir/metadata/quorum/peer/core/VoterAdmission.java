@@ -33,6 +33,10 @@ import java.util.stream.Stream;
 /// lacks them too. The history check is needed because a copy that was made during the voter's last
 /// run has the latest start id. The restored voter can then help to commit metadata that
 /// contradicts another voter's.
+///
+/// Each pair of voters must be able to connect in both directions. A starting voter does not wait
+/// for a peer that it cannot reach. If only that peer knows that the voter's disk is stale, the
+/// voter can vote before this is detected.
 public final class VoterAdmission {
 
     /// The number of this voter's start ids that are kept. A peer that misses more restarts than

@@ -27,6 +27,9 @@ import java.util.concurrent.ConcurrentHashMap;
 /// pings to a node share one stream. A stream is kept for the next ping only if the response
 /// carried the expected node id.
 ///
+/// Every node pings every other node, so the total number of pings grows with the square of the
+/// cluster's size.
+///
 /// Thread-safe; never blocks.
 public final class PeerPinger {
     private final PeerClient peers;

@@ -28,6 +28,11 @@ import java.util.Map;
 ///   gone. It uses the space left for leaders, minus a safety margin. The request plus the owner's
 ///   usage must be at most 1/256 of that space or 8 KiB, whichever is larger.
 ///
+/// The reserve is finite. If the disks of all replicas are full, more than 100 owners that each add
+/// as much state as they may can use up the part for `__consumer_offsets`. Transactions then still
+/// end in their topics, but their offsets stay pending. If another program takes the reserve, no
+/// transaction can end.
+///
 /// Not thread-safe: the coordinator runtime locks the instance while a coordinator uses it.
 public final class DiskReserveShare {
 

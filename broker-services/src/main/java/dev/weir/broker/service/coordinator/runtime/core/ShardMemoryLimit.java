@@ -23,6 +23,9 @@ import java.util.stream.Stream;
 /// is therefore scaled down to the smallest heap among the nodes that replicate the topic. Relative
 /// heap sizes are inferred from the number of replicas that each node reports it can host.
 ///
+/// A topic has 24 partitions with three replicas each, so more than 72 nodes cannot raise the limit
+/// further. For the same reason, a coordinator can use at most 24 threads in the whole cluster.
+///
 /// @param baseBytes the limit of each shard if this node had to hold all shards; at least 1
 public record ShardMemoryLimit(long baseBytes) {
 

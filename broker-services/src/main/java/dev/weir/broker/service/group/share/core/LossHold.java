@@ -14,6 +14,9 @@ import dev.weir.metadata.image.RecoveryAcknowledgement;
 /// consumers therefore get no records from the partition, and their acknowledgements for it fail,
 /// until an operator has restarted them and acknowledged the loss. The rule depends only on the
 /// cluster metadata, so it also holds for a group that has lost its state. Stateless.
+///
+/// Consumers that joined after the loss are not exempt. One that holds a lost record can join again
+/// at any time, with the same requests as a new consumer.
 public final class LossHold {
 
     private LossHold() {}
