@@ -25,6 +25,8 @@ import java.util.stream.Stream;
 /// last copy of a record, and that any data loss is reported. `Mistake.Kind` lists the mistakes,
 /// and `MistakeChecker` the checks. No write is left incomplete, Ratis always closes normally, and
 /// the network never fails. `PowerLossIT` and `ChaosIT` cover those faults.
+///
+/// Some seeds have tiered topics, but no step damages their bucket.
 @Tag("chaos")
 @Isolated
 class OperatorMistakesTest {

@@ -21,6 +21,9 @@ import java.util.regex.Pattern;
 /// transaction by itself. Each transactional id must then be able to commit a new transaction.
 /// Finally, all replicas are read from the start. [TransactionInvariantChecker] defines the
 /// invariants that must hold.
+///
+/// All topics have `durability=fsync`, so transactions with `durability=replicated` are not
+/// simulated.
 final class TransactionSimulation {
 
     static final UUID TRANSACTION_STATE = new UUID(1, 1);

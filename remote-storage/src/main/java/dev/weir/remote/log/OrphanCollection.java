@@ -30,6 +30,9 @@ import java.util.stream.Stream;
 /// If a page of the manifest is unreadable, or after a failure, the pass deletes nothing, but still
 /// looks for missing objects.
 ///
+/// The grace period is measured with the wall clock. While that clock is not trusted, a pass
+/// neither writes nor uses a checkpoint, and so deletes garbage only if the delay is 0.
+///
 /// A partition can have more objects than a node can keep track of. Their hashes are therefore
 /// divided into slots, and a pass handles the manifests and a range of slots.
 final class OrphanCollection {

@@ -14,6 +14,8 @@ import java.util.function.Supplier;
 ///
 /// Only uploads need this, because a socket has a timeout for reads. A node can have more downloads
 /// than carrier threads, which they would all occupy while the SDK's classes load.
+///
+/// A blocked read can therefore exceed a call's time limit by the socket's timeout of 20 s.
 final class InterruptibleCall {
 
     private InterruptibleCall() {}

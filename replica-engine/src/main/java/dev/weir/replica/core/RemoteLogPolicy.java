@@ -10,6 +10,9 @@ import dev.weir.common.RemoteLogState;
 /// Only committed records are uploaded, so a cleanly elected leader always continues the remote
 /// log. After an unclean election or a restore, the leader may end below the remote log, or have
 /// other records at its offsets. The remote log then takes precedence.
+///
+/// A log that restarts at the remote end knows only the last remote leader epoch. It reports the
+/// last remote offset as the end of every earlier epoch.
 final class RemoteLogPolicy {
 
     private RemoteLogPolicy() {}

@@ -84,6 +84,9 @@ public final class OffsetLookupService {
     /// Returns the log start offset and high watermark of partitions that the caller is authorized
     /// to describe. Queries their leaders in parallel.
     ///
+    /// The queries use `READ_UNCOMMITTED`, so that they do not wait until a new leader knows the
+    /// state of its transactions.
+    ///
     /// @return omits the partitions whose query failed or took more than two seconds
     public CompletableFuture<Map<TopicIdPartition, LogBounds>> bounds(
             Collection<TopicIdPartition> partitions, RequestContext caller) {

@@ -71,6 +71,8 @@ public final class SchemaSizes {
                         .sum();
     }
 
+    /// An id keeps its fingerprints after a permanent deletion, and so still counts towards the
+    /// registry's size limit. Deleting schemas therefore never frees all of their space.
     static long storedBytes(Content content) {
         return CONTENT_BYTES + content.definition().map(each -> heapBytes(each)).orElse(0L);
     }

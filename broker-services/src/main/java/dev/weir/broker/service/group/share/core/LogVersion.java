@@ -33,6 +33,9 @@ public record LogVersion(int leaderEpoch, LeaderEpochHistory epochs, Optional<Ba
     public record Batch(long baseOffset, int crc) {}
 
     /// Returns a version of which only the leader epoch is known.
+    ///
+    /// A reset of the group's offsets stores such a version. The logs then count as equal only up
+    /// to the end of that epoch, so that no record written after the reset is skipped.
     public static LogVersion inEpoch(int leaderEpoch) {
         return new LogVersion(leaderEpoch, LeaderEpochHistory.empty(), Optional.empty());
     }

@@ -244,6 +244,9 @@ final class PartitionDeliveries {
     }
 
     /// The new locks still name the polls that delivered the records, so nothing is written.
+    ///
+    /// If the renewal comes from another session, the holder therefore changes only in memory. A
+    /// new coordinator attributes the lock to the first session until the next renewal.
     private void renew(LockHolder holder, List<UnfinishedRecord> range) {
         range.forEach(readFailures::onDelivered);
         RecordLock renewed = null;
