@@ -27,6 +27,9 @@ import java.util.concurrent.Callable;
 /// The `weir discard-history` command, which repairs a node whose metadata log has diverged from
 /// the rest of the cluster. It moves the stopped node's metadata log and replicas aside, so that
 /// the node copies both from the other nodes when it restarts (ADR 0024).
+///
+/// The replicas cannot be kept, because the two histories may have used the same leader epochs for
+/// different records.
 @Command(
         name = "discard-history",
         mixinStandardHelpOptions = true,

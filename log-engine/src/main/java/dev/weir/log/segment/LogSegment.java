@@ -26,6 +26,9 @@ import java.util.function.UnaryOperator;
 /// Appends never write a file position twice. The only changes to a sealed segment's file are the
 /// trimming of unwritten space and repairs that restore the original bytes.
 ///
+/// Overwriting truncated batches would change bytes that a reader or a socket may still be using,
+/// and a crash could bring the old batches back (ADR 0003).
+///
 /// The log's writer is the only writer. Readers use the volatile fields and hold a reference
 /// ([#tryRetain]) while they use the file.
 public final class LogSegment {

@@ -29,6 +29,10 @@ import java.util.Optional;
 /// Large reads are copied because most pages are read only once, and mapping a page costs more than
 /// copying it together with many others in one system call (ADR 0019).
 ///
+/// A copy also limits the harm if the kernel has just evicted a page, because only the copying
+/// thread waits for the disk. A thread that faults on a mapped page cannot reach a safepoint, so a
+/// garbage collection would make all other threads wait for it.
+///
 /// Thread-safe.
 public final class SegmentReader {
 

@@ -473,6 +473,8 @@ final class MetadataFeedClient implements AutoCloseable {
                         RETRY_MS);
             } else if (appliedOffset > 0 && RecoveryEpoch.isRecoveredSince(appliedOffset, offset)) {
                 // Even if nothing was lost, the controller accepts only a new process (ADR 0032).
+                // Applying the recovered metadata would also look like the deletion of the topics
+                // that the surviving voter lacked.
                 endForGood(
                         "the metadata quorum was recovered with 'weir recover-quorum', and this"
                             + " process may have metadata that was lost: start this node again");

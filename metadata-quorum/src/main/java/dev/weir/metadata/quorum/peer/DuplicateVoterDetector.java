@@ -20,6 +20,8 @@ import java.util.function.BooleanSupplier;
 /// its node id once per second. A response shows that it is a duplicate rather than a replacement,
 /// and the call lets the voter report the duplicate too.
 ///
+/// The duplicate keeps running, because it may be a replacement that was started early.
+///
 /// Thread-safe.
 public final class DuplicateVoterDetector implements AutoCloseable {
 

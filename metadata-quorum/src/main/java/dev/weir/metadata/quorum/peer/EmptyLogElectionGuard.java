@@ -18,6 +18,8 @@ import java.util.concurrent.ConcurrentHashMap;
 /// A `discarded-*` subdirectory proves that the cluster has a history. While one exists, this voter
 /// does not vote for any candidate with an empty log, including itself.
 ///
+/// The simulator does not cover this class.
+///
 /// Thread-safe.
 public final class EmptyLogElectionGuard {
 

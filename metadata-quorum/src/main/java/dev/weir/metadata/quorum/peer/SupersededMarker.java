@@ -16,6 +16,11 @@ import java.nio.file.Path;
 /// discovers the rebuilt quorum therefore writes this file to its metadata directory. The file
 /// stops the voter on later starts, even if the rebuilt quorum is unreachable then.
 ///
+/// This also stops a majority that was only unreachable during the recovery, as soon as the network
+/// heals. Its log and records stay unchanged. Only one history can continue, and the operator has
+/// chosen the survivor's. If two survivors are both recovered while they cannot reach each other,
+/// they form two clusters, and neither detects the other.
+///
 /// The file holds a one-line UTF-8 explanation for operators. Weir only checks whether the file
 /// exists.
 public final class SupersededMarker {

@@ -57,6 +57,12 @@ import java.util.function.Supplier;
 /// the rules, and persists the resulting state. All votes, entries and snapshots are blocked until
 /// [#open].
 ///
+/// A stale voter recovers as in Viewstamped Replication: it first asks the others how far the log
+/// had advanced. Unlike in that protocol, it may then vote before it has caught up, so that the
+/// quorum can elect a leader even if several voters were restored from old copies. With three
+/// voters, both others must respond, because the stale voter and one other cannot know whether the
+/// third has newer entries.
+///
 /// Thread-safe. The monitor is never held during I/O or a call into Ratis.
 public final class VoterAdmissionGate implements AutoCloseable {
 
@@ -505,6 +511,11 @@ public final class VoterAdmissionGate implements AutoCloseable {
 
     /// Compares this voter's log with the leader's, before the first message of a stream or a term.
     /// Blocks for one round trip, and for a few seconds at most.
+    ///
+    /// Entries are normally accepted only after the leader has persisted this process's start id,
+    /// so that every leader that relies on this process can later recognize an older copy of its
+    /// disk. There are two exceptions: this voter is still joining the quorum, or does not know the
+    /// leader's address.
     boolean admitsLeader(String leader, long term) {
         if (!canFollow(leader, term)) {
             return false;

@@ -23,6 +23,10 @@ import java.util.function.Supplier;
 /// messages with it. Polling starts on request and is repeated with backoff until the two voters
 /// agree.
 ///
+/// A starting voter waits for every running voter before its first vote, because any of them may
+/// know that its disk is stale. A voter whose disk hangs can therefore delay that vote by 9 s, the
+/// time in which [#MAX_EXPIRED_CALLS] calls time out.
+///
 /// Thread-safe. The calls run one at a time on a dedicated thread.
 final class VoterStatusClient implements AutoCloseable {
 

@@ -4,6 +4,9 @@ package dev.weir.broker.service.admin.model;
 /// An estimate of the records and bytes that stricter retention settings would delete. Records are
 /// counted as offsets, so the counts are upper bounds for a log that has been compacted.
 ///
+/// The estimate includes expired records whose segment cannot be deleted yet. Otherwise a partition
+/// whose records are all in the active segment would appear to lose nothing.
+///
 /// @param records the records that the next retention check deletes
 /// @param bytes the size of their segments on one replica
 /// @param expiredRecords further records that are older than the new retention, and are deleted

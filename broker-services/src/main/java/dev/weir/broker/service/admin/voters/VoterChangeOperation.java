@@ -277,6 +277,9 @@ final class VoterChangeOperation {
     }
 
     /// Prepares the new voters, and returns `target` with their final directory ids.
+    ///
+    /// If the change fails afterwards, their Raft servers keep running idle, and a later change
+    /// uses them.
     private List<QuorumVoter> prepare(List<QuorumVoter> target, boolean validateOnly) {
         var live =
                 current.voters().stream()
