@@ -44,6 +44,10 @@ import java.util.function.Predicate;
 /// 3. If all voters are running and none has an image, they form a new cluster.
 /// 4. Otherwise no leader is elected.
 ///
+/// The model leaves out some failures. A metadata log is never partly damaged, a clone does not
+/// vote, and former voters that keep their metadata after a quorum recovery never form a second
+/// cluster.
+///
 /// [VoterSimulation] tests the real election rules. As in production, the requests of non-voting
 /// nodes are passed to the controller's `RollbackGuard`, which uses them to detect a rollback.
 final class MistakeQuorum {

@@ -12,6 +12,11 @@ import java.util.List;
 ///
 /// The code that deletes replica files after a restart is not covered, because the simulation
 /// replaces that code with [SimNodeStorage].
+///
+/// Three more rules are left to `ReassignmentTest`. A simulated cluster has too few partitions to
+/// reach the limit on those that a node receives at a time. The simulated controller does not wait
+/// for the verification of a replica that becomes the only one. The rules for full or corrupt
+/// target replicas have no mutations either.
 final class ReassignmentMutations {
 
     private static final String SCHEDULER = "ReassignmentScheduler";

@@ -167,6 +167,10 @@ public final class CompactionCheckpoint {
 
     /// Makes [#storeOffsets] write the file if it is missing, because a log that is opened with a
     /// gap and without the file counts as having lost the file.
+    ///
+    /// The gaps of a writer that keeps its offsets, such as a restore, are then not mistaken for
+    /// removed tombstones. If the node crashes before the file is written, shorter replicas may be
+    /// copied again needlessly.
     public void onGapAppended() {
         hasAppendedGap = true;
     }

@@ -30,7 +30,9 @@ final class JournalContents {
     /// The flush that has been taken and has not succeeded yet.
     private @Nullable PendingFlush running;
 
+    /// A journal file that replaces a deleted one continues its sequence numbers.
     private long nextSequence = JournalCheckpoint.EMPTY.endSequence();
+
     private long writtenBytes;
     private long round;
 

@@ -20,6 +20,14 @@ import java.util.Optional;
 /// register and serve requests. The migration is one batch of the metadata log: after a crash, it
 /// is either complete, or the next controller repeats it. No other file is converted, because the
 /// readers of all formats accept their earlier versions.
+///
+/// The activation already has the id of a timeline, which the stored feature level may not support.
+/// Like the activations before the first level of a new cluster, it is an exception to the rule
+/// that a level is set before any record needs it.
+///
+/// A client's topic named `__weir_schemas` prevents the migration, because the schema registry
+/// needs that name. Renaming the topic would not help: its applications and ACLs would still use
+/// the old name, and would then refer to the registry's topic.
 public final class BaselineMigration {
 
     /// Below this level, the controller did not move replicas to a broker that was added.

@@ -5,6 +5,9 @@ import java.nio.ByteBuffer;
 
 /// Locates a [Chunk] in its data object. The chunk's last batch ends at `endOffset`.
 ///
+/// The first batch need not begin at `startOffset`. It begins earlier if records were deleted up to
+/// an offset inside it, and later if the log has a gap there.
+///
 /// @param position the index of the chunk's first byte, which directly follows the previous chunk
 /// @param lengthBytes the size of the chunk, including its aborted transactions and its CRC
 public record ChunkEntry(

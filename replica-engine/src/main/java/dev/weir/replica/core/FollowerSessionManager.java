@@ -311,6 +311,9 @@ final class FollowerSessionManager {
     /// Such a follower lacks committed records. It can be in the ISR only if its disk was restored
     /// unnoticed, and then leaves the ISR first, so that it is not elected with an empty log. The
     /// reset also waits while this log is corrupt, because the follower may have the intact copy.
+    ///
+    /// A follower that has become an eligible leader replica (ELR) by leaving the ISR is reset
+    /// nevertheless, because it could not rejoin the ISR otherwise.
     private void requestRecopy(FollowerSession follower, ReplicaMessage.OpenSession open) {
         follower.markOutdated();
         boolean hasRecords = open.lastEpoch() >= 0;

@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 /// leader may send 40 MB/s. [#MAX_EXEMPT_BYTES] limits how many unused extra bytes are saved for
 /// later.
 ///
+/// Only batches wait for the throttle. Session requests, empty pushes and acknowledgements do not,
+/// so throttling causes no timeout.
+///
 /// Not thread-safe: used only by the partition's tasks, which run one at a time.
 final class CatchUpPacer {
     /// The number of appended bytes that are collected for one unthrottled push.

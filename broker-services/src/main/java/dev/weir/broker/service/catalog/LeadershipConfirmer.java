@@ -43,7 +43,8 @@ import java.util.concurrent.TimeUnit;
 /// them twice.
 ///
 /// A partition's only replica needs no confirmation, because a successor would first have to copy
-/// the log from it.
+/// the log from it. The exception is the unclean election of a replica that was added meanwhile,
+/// which loses the records in any case.
 ///
 /// `OffsetForLeaderEpoch`, which asks where an epoch ends, needs no confirmation either. A replaced
 /// leader rejects a client that knows a newer epoch. Any other client asks only about epochs that

@@ -13,6 +13,8 @@ import java.util.concurrent.TimeUnit;
 /// arrives between these two steps, which delays the work until the next heartbeat. This class
 /// remembers the signal, so that the next wait returns at once.
 ///
+/// No test can cause this race in a running appender, so the signal is tested only on its own.
+///
 /// Thread-safe, but only one thread may wait.
 final class AppenderSignal extends AwaitForSignal {
     private final Semaphore signals = new Semaphore(0);
