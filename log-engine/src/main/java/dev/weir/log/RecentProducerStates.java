@@ -13,6 +13,9 @@ import java.util.Optional;
 /// producer state must be rebuilt by replaying batches. With a recent copy, the replay starts near
 /// the log end instead of at the start of the last segment.
 ///
+/// The copies do not count against the node's memory limit for producer state, because they share
+/// their unchanged entries with the current state (ADR 0040).
+///
 /// Used by the log's writer, except that any thread may call [#truncateTo].
 final class RecentProducerStates {
 

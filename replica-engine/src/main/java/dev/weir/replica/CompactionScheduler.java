@@ -17,6 +17,10 @@ import java.util.stream.Stream;
 /// that starts to wait during a round joins the next one, so large logs cannot starve a small one.
 /// An urgent log, whose appends depend on the compaction, precedes all others.
 ///
+/// The bytes that compaction reads grow with the size of the log times the number of passes. A
+/// topic with many times more keys than a pass can hold therefore needs a larger heap, or more
+/// partitions (ADR 0017).
+///
 /// Thread-safe. The queues are bounded because each partition waits at most once.
 public final class CompactionScheduler {
 

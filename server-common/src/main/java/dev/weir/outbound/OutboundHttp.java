@@ -23,6 +23,11 @@ import javax.net.ssl.SSLException;
 ///
 /// A variable is checked only when a request needs it, because the proxy variables are often set
 /// for other programs. Thread-safe.
+///
+/// The AWS SDK also connects through this class, because neither the SDK nor the JDK reads the
+/// proxy variables as curl and Go do. A trust store for the JVM would replace the public
+/// authorities instead of adding to them. The settings are environment variables, because commands
+/// need them too and have no configuration file (ADR 0065).
 public final class OutboundHttp {
 
     /// The variable that names a PEM file of additional certificate authorities.

@@ -35,6 +35,9 @@ import java.util.regex.Pattern;
 /// The check is needed because Apache Ratis, the Raft library, handles corruption poorly. Its
 /// checksum errors suggest no remedy. It ignores all snapshots if one checksum file is malformed.
 /// It waits forever if the snapshot that precedes its log is missing.
+///
+/// A node with corrupt files does not replace itself as a voter, because only an operator knows
+/// whether those files are the last copy of the metadata (ADR 0047).
 final class RaftLogChecker {
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftLogChecker.class);

@@ -26,6 +26,11 @@ import java.util.function.Supplier;
 /// enough other in-sync replicas remain. For example, with three in-sync replicas and a minimum of
 /// two, one follower's full disk does not restrict clients.
 ///
+/// A follower is thus protected from a client's writes only while the minimum needs it. It may
+/// already be full when another replica fails, and then counts as a second failure. While the
+/// minimum needs a full follower, the partition commits only as fast as that follower's compaction
+/// frees space.
+///
 /// Used only on the partition's serial executor (its mailbox), except where noted.
 final class DiskHeadroomTracker {
 

@@ -17,6 +17,9 @@ import java.util.stream.Collectors;
 /// Keeps a data directory's [MetadataOriginMarker] up to date as metadata is applied, and reads it
 /// at startup. The writes run in the background, so that they delay no image.
 ///
+/// If the node crashes before a write, the directory keeps an earlier position. It then cannot
+/// detect a rollback that undoes only the changes after that position.
+///
 /// Thread-safe.
 final class OriginRecorder {
 

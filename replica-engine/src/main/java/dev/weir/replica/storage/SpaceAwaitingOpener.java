@@ -21,6 +21,9 @@ import java.util.UUID;
 /// Additional data directories must not keep the node from starting. For them, this class gives up
 /// after about six seconds, or at once if a flush has failed.
 ///
+/// While the node waits for space in its main directory, it does not serve its other directories
+/// either.
+///
 /// Thread-safe. An interrupt ends the wait by throwing the failure of the last attempt.
 public final class SpaceAwaitingOpener implements DirectoryOpener {
 

@@ -24,6 +24,11 @@ import java.util.Set;
 /// Charges a work budget in advance for Apache Avro's work on one schema, because the library has
 /// no limits of its own. [ComparisonCost] covers pairs of schemas. Review both when the library
 /// changes. Not thread-safe.
+///
+/// Weir reads the defaults of fields with the library's internal method `Accessor.defaultValue`, so
+/// check that method too in an upgrade. Cycles of types can make the library recurse deeper than
+/// the types are nested. As a last resort, callers catch `StackOverflowError` and refuse the
+/// request. Unlike the budget, that limit can differ between nodes (ADR 0064).
 final class LibraryCost {
 
     private static final int TYPE_STEPS = 4;

@@ -25,6 +25,9 @@ import java.util.function.LongUnaryOperator;
 /// A thread that runs and never gets to the probe may be in an endless loop. The stall time is
 /// therefore at least the age divided by [#BUSY_FACTOR].
 ///
+/// A node that only lacks CPU time thus keeps its leaderships [#BUSY_FACTOR] times as long as a
+/// stalled one, even if it is much slower than the other nodes.
+///
 /// Thread-safe. All results are in milliseconds. Each call submits new probes if they are due.
 public final class StallMonitor {
     /// How many times longer than a blocked thread a running one may delay its queue.

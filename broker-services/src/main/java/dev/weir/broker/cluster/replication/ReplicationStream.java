@@ -35,6 +35,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// whole tick receiving one frame, the partitions on both sides are notified, because their own
 /// timeouts would otherwise expire behind that frame.
 ///
+/// A proxy that silently stops forwarding between two nodes interrupts their replication for all of
+/// [#MAX_IDLE_TICKS]. Without a proxy, TCP reveals a failed network much sooner.
+///
 /// Thread-safe, but inbound frames must be delivered one at a time.
 final class ReplicationStream implements FrameOutbox.Owner {
 

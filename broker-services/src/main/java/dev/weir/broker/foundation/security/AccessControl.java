@@ -26,6 +26,10 @@ import java.util.stream.Stream;
 /// caller has requested: they record a denial in the [AuditLog], and turn it into an `ACL_DENIED`
 /// error that names its [DeniedResource]. The other methods record nothing, and are for filtering
 /// lists and for probing. Thread-safe.
+///
+/// An anonymous caller at an open listener is still subject to the ACLs that deny, because silently
+/// ignoring them would mislead their author. As in Kafka, a user who may create a topic can learn
+/// whether its name is taken.
 public final class AccessControl {
 
     private static final Resource CLUSTER = new Resource.Cluster();

@@ -33,6 +33,9 @@ import java.util.function.Supplier;
 /// These checks prevent mistakes, but not abuse: a client with `READ` on the group can commit any
 /// offset.
 ///
+/// A filter saves traffic to `Consume` clients, but no disk reads and no traffic between nodes.
+/// `Fetch` is never filtered, because it sends stored batches without decoding them.
+///
 /// Thread-safe; never blocks.
 public final class GroupFilters implements ImageListener {
 

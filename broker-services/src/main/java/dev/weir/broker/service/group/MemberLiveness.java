@@ -24,6 +24,10 @@ import java.util.Optional;
 /// The node that the client is connected to applies these rules, not the group coordinator, because
 /// only that node knows whether it has delayed the client's requests itself (ADR 0057).
 ///
+/// Each `Join` stream announces its heartbeat interval in its assignments. A separate
+/// `GetServerInfo` call would not do, because behind a load balancer it could reach a node of
+/// another version.
+///
 /// Thread-safe.
 public final class MemberLiveness {
 

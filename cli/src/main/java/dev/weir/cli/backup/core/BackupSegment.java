@@ -10,6 +10,10 @@ import java.util.regex.Pattern;
 /// Describes one segment file of a backup. Only the first `sizeBytes` bytes belong to the backup.
 /// The file may be longer, because a later backup run appends to the same file.
 ///
+/// Appending, instead of starting a new file in each run, keeps frequent runs from multiplying the
+/// files. A segment does end at each corrupt range, so that a later run can insert the repaired
+/// batches without rewriting a file (ADR 0033).
+///
 /// @param file the file's name in the `segments` directory
 /// @param endOffset the offset after the last batch in those bytes
 /// @param checksum a running checksum over the headers of all batches in those bytes

@@ -38,6 +38,10 @@ import java.util.TreeSet;
 ///   number of voters, for example two observers for three voters. A single observer therefore
 ///   cannot stop a quorum of several voters.
 ///
+/// These protections have two limits. Restored voters serve clients until enough observers have
+/// called, which never happens with three voters and one observer. Conversely, an observer from a
+/// discarded history stops a sole voter whose metadata is intact, until an operator intervenes.
+///
 /// Not thread-safe: owned by the controller.
 final class RollbackGuard {
 

@@ -15,6 +15,9 @@ import java.util.Set;
 ///
 /// A single CEL operator, such as `==` or `in`, can traverse a whole document. The lists and maps
 /// of a record are therefore given to CEL as views that count every access.
+///
+/// The steps are counted during the evaluation, because an estimate in advance would be orders of
+/// magnitude too high for loops (ADR 0059).
 final class StepCounter {
 
     /// A comparison of strings handles about this many characters in one step.

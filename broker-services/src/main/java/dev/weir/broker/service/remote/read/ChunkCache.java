@@ -32,6 +32,9 @@ import java.util.concurrent.Executor;
 /// other's chunks forever. Other entries are evicted in LRU order, but a user cannot evict the
 /// recently used ones of a user who holds less.
 ///
+/// A leader change empties the partition's cache. The first read of a partition takes three or four
+/// sequential requests to the store, from the manifest down to the chunk.
+///
 /// Not thread-safe: accessed under the lock of the [DownloadScheduler].
 final class ChunkCache {
 

@@ -20,6 +20,10 @@ import java.util.stream.Stream;
 ///
 /// The accounting is per partition, because a client could otherwise fill one partition by choosing
 /// ids that all map to it. Not thread-safe: used only on the coordinator thread.
+///
+/// On a nearly full disk, only new ids and new participants are refused. Other requests for
+/// existing ids are not limited, so their records can delay consumer groups until the next
+/// compaction frees space (ADR 0047).
 final class ShardMemory {
 
     /// At least the size of a new id with the longest name, client and owner.
