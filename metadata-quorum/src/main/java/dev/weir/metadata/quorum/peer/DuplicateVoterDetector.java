@@ -18,7 +18,8 @@ import java.util.function.BooleanSupplier;
 ///
 /// Such a process is not a voter. Before it contacts the controller, it calls the voter that has
 /// its node id once per second. A response shows that it is a duplicate rather than a replacement,
-/// and the call lets the voter report the duplicate too.
+/// and the call lets the voter report the duplicate too. The process keeps running, because it may
+/// be a replacement that was started before the old voter was stopped.
 ///
 /// The duplicate keeps running, because it may be a replacement that was started early.
 ///
