@@ -50,6 +50,9 @@ public record WorkerConfig(
     }
 
     /// Returns a copy with the given limit on the records that the worker holds.
+    ///
+    /// With a limit above `concurrency`, more records share a commit, but other workers cannot take
+    /// the records that wait for a handler.
     public WorkerConfig withMaxUnacknowledged(int newMaxUnacknowledged) {
         return new WorkerConfig(group, topics, concurrency, newMaxUnacknowledged);
     }

@@ -32,6 +32,9 @@ import java.util.stream.Stream;
 /// Copies a cluster's schema registry into a backup, and back into a cluster. Records that were
 /// written with a schema cannot be decoded without it, so a backup never drops a schema. Not
 /// thread-safe.
+///
+/// To drop the schemas that were deleted permanently, an operator backs up to a new directory. All
+/// schemas are held in memory, so more than about 50 MB of them need `WEIR_HEAP=1g`.
 final class SchemaCopier {
     private static final String ALTERNATIVE = "leave out the schemas with --skip-schemas";
 

@@ -30,6 +30,8 @@ import java.util.UUID;
 /// Runs three containers as a Kubernetes StatefulSet would. They use TLS and have identical
 /// environment variables. A container gets a new IP address at every start, and a rolling restart
 /// relies only on the readiness probe to decide when to stop the next node.
+///
+/// The image is known to work only under cgroup v1. No run under cgroup v2 has been recorded.
 @Tag("artifacts")
 @Order(1)
 class ImageClusterIT {

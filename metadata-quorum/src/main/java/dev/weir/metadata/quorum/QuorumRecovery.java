@@ -42,6 +42,9 @@ import java.util.stream.Stream;
 ///
 /// Two survivors that are both recovered while they cannot reach each other form two clusters, and
 /// do not detect this.
+///
+/// The check for newer metadata covers only the voters that respond. It cannot see those that are
+/// stopped or wait for disk space to start, so the operator must compare their previews.
 public final class QuorumRecovery implements AutoCloseable {
     /// Keeps terms increasing for observers and Kafka clients, which may have seen later terms than
     /// the survivor.

@@ -28,7 +28,8 @@ record S3Route(Optional<URI> endpoint, Region region, boolean isPathStyle) {
     /// Outside EC2, the SDK's attempts to reach the metadata service can take several times longer.
     private static final long METADATA_TIMEOUT_MS = 3_000;
 
-    /// Blocks for up to 3 s if neither an endpoint nor a region is configured.
+    /// Blocks for up to 3 s if neither an endpoint nor a region is configured, because it then asks
+    /// EC2's metadata service. `AWS_EC2_METADATA_DISABLED=true` prevents that.
     ///
     /// @throws RuntimeException if the AWS configuration is invalid
     static S3Route of(StoreLocation.S3 location) {

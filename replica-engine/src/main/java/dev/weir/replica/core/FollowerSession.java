@@ -15,6 +15,10 @@ import java.util.OptionalLong;
 /// The leader's record of one follower during a leader epoch: its current replication session, the
 /// offsets that it acknowledged in that session, and when it was last caught up.
 ///
+/// Lag is measured in time. A limit on the number of records was rejected, because a burst of
+/// records would remove healthy replicas from the ISR. Kafka removed its `replica.lag.max.messages`
+/// for that reason.
+///
 /// Not thread-safe: owned by [LeaderState].
 final class FollowerSession {
 

@@ -187,6 +187,8 @@ final class PartitionScan {
         return version;
     }
 
+    /// Returns whether the log still has a batch. Until a quorum recovery is acknowledged, reads
+    /// below the local log start fail, so a share group whose last batch is there waits.
     private boolean hasBatch(LogTail tail, LogVersion.Batch expected) {
         if (expected.baseOffset() >= tail.endOffset()) {
             return false;

@@ -23,7 +23,8 @@ import java.text.ParseException;
 import java.util.concurrent.CompletableFuture;
 
 /// Caches the public keys of the token issuer (RFC 7517). They are fetched only when a login needs
-/// them, on a thread of their own, and are kept for as long as the issuer is unreachable.
+/// them, so that a node can start while the issuer is down. The fetch runs on a thread of its own,
+/// and the keys are kept for as long as the issuer is unreachable.
 ///
 /// Thread-safe; never blocks.
 final class IssuerKeys {

@@ -29,6 +29,9 @@ import java.util.stream.IntStream;
 /// cannot compute this salt to recognize the decoy. The cluster id would not do as the key, because
 /// it can be configured.
 ///
+/// The key is the cluster's formation id. Users who have logged in can learn it, and so can readers
+/// of the cluster's bucket, backups or logs. They can therefore recognize a decoy.
+///
 /// Thread-safe.
 final class StoredPasswords {
 

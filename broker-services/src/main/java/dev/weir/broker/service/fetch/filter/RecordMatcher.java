@@ -25,6 +25,9 @@ public final class RecordMatcher {
 
     /// The cost limit for one record. It allows any regular expression of up to about 90
     /// instructions on a record of 1 MiB.
+    ///
+    /// The limit counts steps instead of time, so that the outcome for a record does not depend on
+    /// the node's speed or load.
     public static final long MAX_STEPS_PER_RECORD = 100_000_000;
 
     /// The maximum length of a filter, in UTF-16 code units.
