@@ -37,6 +37,12 @@ import java.util.stream.IntStream;
 /// difference between the responses that [AllowedDifference] does not list. `CONTRIBUTING.md`
 /// describes the main system properties.
 ///
+/// The comparison does not cover node failures, rebalance timeouts, retention or any expiry. Of
+/// share groups, it covers one member and one partition on one node, without repeated deliveries or
+/// dead letters. It validates changes of a broker's configuration, but does not compare their
+/// effects. It does not read between the end of a transaction and its markers, and sends no Produce
+/// request with null records, because Kafka never responds to one.
+///
 /// `-Ddifferential.first=N` sets the first seed, and `-Ddifferential.trace=true` prints all
 /// messages. `-Ddifferential.kafka=HOST:PORT` and `-Ddifferential.weir=HOST:PORT` use running
 /// brokers in the test of one node.

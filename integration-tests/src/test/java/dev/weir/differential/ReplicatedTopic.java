@@ -125,6 +125,9 @@ final class ReplicatedTopic {
     }
 
     /// Returns whether a partition on Kafka has more offsets than its records and markers need.
+    ///
+    /// Kafka can write a marker twice if the transaction ends while its coordinator moves. Weir
+    /// writes one, so the later offsets differ and the sequence cannot be compared any further.
     boolean hasExtraOffsetsOnKafka() {
         var kafka = sequence.kafka();
         for (int partition = 0; partition < PARTITIONS; partition++) {

@@ -179,6 +179,9 @@ public final class ListenerSetup implements ProtocolDetector.ConnectionSetup {
         }
     }
 
+    /// Applies the limits to a new connection. The purpose of `connection_creation_rate` is to
+    /// limit the cost of handshakes, so it applies before the certificate is known, and therefore
+    /// also to super users.
     private void admit(Channel connection) {
         if (!(ClientAddress.of(connection) instanceof InetSocketAddress peer)) {
             refuse(connection);

@@ -16,6 +16,8 @@ import java.util.regex.Pattern;
 ///
 /// From version 5 on, a client can name the cluster and the broker that it expects (KIP-1242). If
 /// it has reached another one, the response tells it to discard its metadata and bootstrap again.
+///
+/// Weir makes this check also before a SASL login, whereas Kafka makes it only after the login.
 final class ApiVersionsHandler implements KafkaApiHandler<ApiVersionsRequestData> {
 
     private static final int FIRST_VERSION_WITH_SOFTWARE = 3;

@@ -239,6 +239,9 @@ final class ConnectionLogin implements AutoCloseable {
     }
 
     /// Handles `SaslAuthenticate`.
+    ///
+    /// If the login succeeds but the listener has no room for the connection, the connection is
+    /// closed without an error, so that the client retries.
     void authenticate(SaslAuthenticateRequestData request, KafkaCall call) {
         if (exchange == null) {
             refuse(

@@ -26,6 +26,10 @@ import java.util.regex.Pattern;
 ///
 /// Without TLS, HTTP/2 needs prior knowledge: a request with `Upgrade: h2c` is served over
 /// HTTP/1.1.
+///
+/// Values of the parameter `format` other than `serialized` are ignored, as are Confluent's
+/// parameter `fetchMaxId` and Karapace's `includeSubjects`. The console's session cookie is not
+/// accepted as a credential.
 public final class RestAdapter implements HttpApplication<HttpTransport> {
 
     /// The first segments of the API's paths. They include features that Weir lacks, because some

@@ -170,6 +170,8 @@ public final class LocalNodeProcess {
     }
 
     /// Sends SIGTERM without waiting.
+    ///
+    /// Windows has no such signal, so `weir dev` kills its nodes there.
     public void signalStop() {
         process.destroy();
     }

@@ -17,6 +17,9 @@ import java.util.concurrent.Callable;
 
 /// The `weir proto` command, which exports the `.proto` files of the gRPC API for generating
 /// clients in other languages.
+///
+/// The files' option `go_package` names no module, because the generated stubs become part of the
+/// user's own module.
 @Command(
         name = "proto",
         mixinStandardHelpOptions = true,

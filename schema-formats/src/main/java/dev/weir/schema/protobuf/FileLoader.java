@@ -22,6 +22,9 @@ import java.util.regex.Pattern;
 
 /// Builds the descriptors of a schema and its references. An import resolves to a reference or a
 /// built-in file, and never to a URL or the file system. Not thread-safe.
+///
+/// A reference takes precedence over a built-in file with the same name. Unlike in Confluent's
+/// registry, every import must resolve, even if it is unused.
 final class FileLoader {
     // Every declaration in .proto text has a character outside this set.
     private static final Pattern BASE64 = Pattern.compile("[A-Za-z0-9+/=\\r\\n]++");

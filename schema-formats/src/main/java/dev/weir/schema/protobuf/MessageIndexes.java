@@ -25,6 +25,9 @@ import java.util.Map;
 /// Clients disagree if a map field precedes a nested message: some count the map's entry type, and
 /// some do not. A record does not show which client wrote it or will read it. This class therefore
 /// reads indexes in every way of counting, and writes only those on which all clients agree.
+///
+/// The registry cannot remove the ambiguity by reordering the types, because producers count the
+/// positions in their own generated code.
 final class MessageIndexes {
 
     /// The map entry types that a client counts.

@@ -36,6 +36,8 @@ import java.util.stream.Stream;
 
 /// Handles `DescribeUserScramCredentials` and `AlterUserScramCredentials` (KIP-554). The changes to
 /// one user succeed or fail together.
+///
+/// One request can change both mechanisms of a user, which Kafka refuses with `DUPLICATE_RESOURCE`.
 record ScramCredentialHandlers(UserService users) {
     private static final KafkaAdminError DUPLICATE =
             new KafkaAdminError(
