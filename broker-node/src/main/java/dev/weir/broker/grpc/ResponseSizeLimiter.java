@@ -31,6 +31,9 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 /// a call with `NODE_OVERLOADED` if its response does not fit. The calls that transfer records are
 /// exempt, because their handlers account for their own memory; that of `Encode` does not.
 ///
+/// A response is rejected only after the handler has run, so a change that the request asked for
+/// may already have been applied.
+///
 /// Thread-safe.
 public record ResponseSizeLimiter(ResponseMemoryLimiter memory) implements ServerInterceptor {
 

@@ -41,6 +41,9 @@ import java.util.function.LongSupplier;
 /// into thirds: produce requests from clients, those that other nodes forward, and batches
 /// replicated from leaders. A [MemoryBudget] may hold twice its limit when its queue is full, so
 /// the unit is half of a third.
+///
+/// A higher `in.flight.memory.percent` enlarges some fixed shares, and so makes the parents
+/// smaller. That also lowers the node's limit on replicas, whose memory comes out of a parent.
 public record MemoryLimits(long heapBytes, long unitBytes) {
 
     private static final int GROUP_PARTITIONS = GroupCoordinator.OFFSETS_TOPIC.partitionCount();

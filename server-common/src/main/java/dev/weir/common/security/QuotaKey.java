@@ -16,6 +16,9 @@ public enum QuotaKey {
     /// Fetched bytes per second.
     CONSUMER_BYTE_RATE,
     /// The time spent on requests, as a percentage of one thread (KIP-124).
+    ///
+    /// It leaves out waiting for disks and other nodes, TLS, the parsing of gRPC messages, and work
+    /// that is done later, such as that of a coordinator.
     REQUEST_PERCENTAGE,
     /// Created or deleted partitions per second (KIP-599).
     CONTROLLER_MUTATION_RATE,

@@ -23,6 +23,9 @@ import java.util.OptionalLong;
 /// Handles `ListTransactions` (KIP-664). Clients normally ask every broker, so a node lists only
 /// the transactional ids that it coordinates. A node in gateway mode is a proxy for the whole
 /// cluster and the only broker that its clients see, so it lists the ids of all coordinators.
+///
+/// The collected ids count against the memory for responses before the filters for state, producer
+/// id and pattern apply. These filters therefore do not help if the list is too large.
 record ListTransactionsHandler(TransactionService transactions, boolean isGateway)
         implements KafkaApiHandler<ListTransactionsRequestData> {
 

@@ -43,6 +43,10 @@ import java.util.stream.Stream;
 ///
 /// Logging never blocks: see [AsyncLogAppender]. End the process with [#flushAndHalt] or
 /// `System.exit`, so that queued lines are written.
+///
+/// The JVM itself bypasses the queue for the thread dump after SIGQUIT, a crash report, and its
+/// last message when it runs out of memory. If the reader of the output is stalled at that moment,
+/// the whole process blocks until the reader resumes or the process is killed.
 public final class Logging {
 
     /// Default levels for libraries that are too verbose at INFO. Configured levels take
