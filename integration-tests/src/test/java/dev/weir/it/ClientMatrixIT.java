@@ -38,6 +38,12 @@ import java.util.stream.Stream;
 /// The test writes all results to `target/client-matrix.md`. With `-Dmatrix.update=true`, it also
 /// updates the summary in `docs/reference/kafka-compatibility.md`, so use that with all clients.
 /// `-Dmatrix.events=KILL,IDLE` and `-Dmatrix.clients=kafkajs,java-3` select cells.
+///
+/// Share consumers are not in the matrix, and no build runs other libraries' tests of them. Those
+/// of librdkafka 2.15.0 (the 196 cases of tests 0170 to 0181, 0184 and 0185 that use a broker) and
+/// three of franz-go passed in a manual run on three nodes, without a gateway or node failures. The
+/// cases of librdkafka had doubled timeouts, some were repeated under less load, and most of test
+/// 0174 wrote a tenth of its usual records.
 @Tag("client-matrix")
 class ClientMatrixIT {
     private static final int REPETITIONS = 3;

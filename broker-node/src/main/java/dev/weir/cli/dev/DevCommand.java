@@ -28,6 +28,8 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 
 /// The `weir dev` command, which runs a local development cluster with one process per node.
+///
+/// If this process gets SIGKILL, the nodes stop by themselves, but the temporary directory remains.
 @Command(
         name = "dev",
         mixinStandardHelpOptions = true,

@@ -5,6 +5,10 @@ package dev.weir.remote.core;
 ///
 /// A request can take effect long after its sender has given up or was deposed. After an election
 /// or a failure, collections therefore repeat at growing intervals, up to a day. Not thread-safe.
+///
+/// These collections add to the cost of a bucket. While a partition changes, its [GracePeriod]
+/// takes about three listings, one PUT and one DELETE, four times in each period. With a period of
+/// 0, listings follow each upload.
 final class CleanupSchedule {
 
     static final long MAX_INTERVAL_MS = 24 * 60 * 60 * 1_000L;

@@ -6,6 +6,11 @@ import dev.weir.remote.format.ManifestPage;
 
 /// The sizes and delays with which a leader maintains a remote log. Tests use small ones.
 ///
+/// These values determine the number of requests to the store. Each commit writes a manifest, and
+/// the replaced one is deleted later. Even a partition with few writes therefore costs two PUTs and
+/// one DELETE for each upload interval, or for each `local.retention.ms` if that is shorter. A node
+/// with little memory writes smaller objects, and so makes more requests.
+///
 /// @param objectBytes the size at which a data object is complete; its last batch may exceed it
 /// @param objectsPerCommit the most entries that one version adds
 /// @param delayMs the unit of all delays. It is the shortest time between two uploads that only

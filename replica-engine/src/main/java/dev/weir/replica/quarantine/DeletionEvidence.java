@@ -9,6 +9,10 @@ import java.util.Optional;
 /// If a replica must remove records from its log without such a reason, it may hold the last copy
 /// of them. [RecordDisposer] then quarantines the records: it keeps them on disk outside the log.
 /// Neither the age of the records nor a lack of disk space counts as a reason.
+///
+/// A replica that a reassignment removes while its node is down never compares its log with the
+/// leader's. Unless it has missed an unclean election, its whole log is deleted, including records
+/// that a truncation would have kept as presumed uncommitted.
 sealed interface DeletionEvidence {
 
     /// The records were never committed. They are above the replica's high watermark, and a leader

@@ -30,6 +30,10 @@ import java.util.function.Function;
 /// Finds out whether a node's cluster already exists or must be created, by polling the other nodes
 /// in `cluster.initial.nodes`. It holds the result as a [FormationState].
 ///
+/// A node that is still running keeps reporting that its cluster exists, so empty nodes wait for
+/// that cluster instead of forming a new one. To start again with an empty cluster, an operator
+/// must stop all nodes before emptying their volumes.
+///
 /// [#poll] blocks and is called by one thread. The other methods are thread-safe.
 public final class ClusterFormation {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterFormation.class);

@@ -22,6 +22,9 @@ import java.util.concurrent.locks.LockSupport;
 /// of both is reserved for warnings and errors. An event is also dropped if the output rejects it.
 /// Once the output works again, a warning reports how many were dropped.
 ///
+/// The output is never reopened. If its reader has closed the pipe for good, only a restart of the
+/// node restores the log.
+///
 /// Thread-safe. Only Logback's worker thread touches the output.
 final class AsyncLogAppender extends AsyncAppender {
 

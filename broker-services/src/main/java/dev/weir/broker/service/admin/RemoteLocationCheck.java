@@ -25,6 +25,9 @@ import java.util.concurrent.TimeUnit;
 
 /// Checks a location for tiered storage from this node, before it becomes the cluster's setting.
 /// Thread-safe; never blocks.
+///
+/// Only the node that receives the change is checked. A dry run is checked too, so an operator can
+/// test another node's access by sending it the same command with `--dry-run`.
 final class RemoteLocationCheck {
 
     private static final long TIMEOUT_MS = 60_000;

@@ -24,6 +24,9 @@ import java.util.UUID;
 /// The first report of a full replica therefore starts a period, in which replicas that were full
 /// do not replace each other. A period in which the remote end has not moved doubles the next one,
 /// without a limit, so an upload of any duration eventually fits. Owned by the controller.
+///
+/// A restarted process does not count as one that was full. An operator who adds space to only some
+/// nodes can therefore end the wait by restarting those nodes.
 final class FullDiskBackoff {
 
     static final long INITIAL_MS = 60_000;

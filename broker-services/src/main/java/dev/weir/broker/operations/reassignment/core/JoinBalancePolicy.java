@@ -12,6 +12,10 @@ import java.util.List;
 
 /// Decides when to start moving replicas automatically to nodes that have newly joined the cluster.
 /// Not thread-safe.
+///
+/// The balance waits for the reassignments in progress, except for those that lack a leader or an
+/// available node. A reassignment that waits for disk space counts as in progress, so it delays the
+/// balance until an operator frees space or cancels it.
 public final class JoinBalancePolicy {
     /// How long the joining nodes must stay the same, so that nodes that are started together get
     /// one plan.

@@ -22,6 +22,10 @@ import java.util.function.ToIntFunction;
 /// Applies the schema validation settings of topics to produced batches, and finds the batches that
 /// need another codec. It caches the settings, so that each check costs one map lookup for a topic
 /// that does not use it. Thread-safe.
+///
+/// A batch is validated once, by the node that receives it from the producer. Followers do not
+/// validate it again. Validation only reads a compressed batch, which is stored as it was sent
+/// unless the topic requires another codec.
 public final class SchemaValidator {
 
     private record Policy(
