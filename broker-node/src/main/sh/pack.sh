@@ -89,6 +89,7 @@ dump() {
         -cp /proc/self/fd/9/app.jar >"$1.aot.log" 2>&1 9<image || { tail -n 20 "$1.aot.log" >&2; exit 1; }
     payload settle "$image/$1.aot"
 }
+# Commands and nodes have separate caches, because a combined one would slow down the start of both.
 dump cli &
 dump server
 wait $!

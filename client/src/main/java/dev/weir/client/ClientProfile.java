@@ -25,6 +25,8 @@ import java.util.Properties;
 ///
 /// Paths are relative to the directory. Immutable.
 ///
+/// The type is not named `Profile`, so that a class with Spring's `@Profile` can import it.
+///
 /// @param directory the directory
 /// @param bootstrapServers the value of `bootstrap.servers`
 /// @param credentials the password or token

@@ -33,6 +33,9 @@ class BinaryIT {
     private static final int CONCURRENT_STARTS = 3;
     private static final int TRUNCATED_SIZE_BYTES = 30_000_000;
     private static final double MIN_CACHED_CLASS_RATIO = 0.75;
+
+    /// Within this limit, a maintained library is preferred to code of our own that would only save
+    /// space.
     private static final int MAX_SIZE_BYTES = 150_000_000;
 
     @TempDir static Path shared;

@@ -15,6 +15,9 @@ import dev.weir.replica.core.produce.KeyWindowBudget;
 /// [FairShare]. The size of a request does not cover its hashes, which can be several times larger
 /// than a compressed batch.
 ///
+/// An idle partition keeps its window until its leader epoch ends. A shortage makes other windows
+/// smaller, which causes more conflicts but no wrong result.
+///
 /// The windows of one owner divide its share equally. One that has more, because it began when
 /// there were fewer windows, returns the excess when it is next full. Thread-safe.
 public final class KeyHashMemory {

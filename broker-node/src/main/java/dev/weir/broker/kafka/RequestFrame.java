@@ -12,6 +12,10 @@ import java.util.Arrays;
 /// not with the announced size. The array is never reused, because its batches are passed to logs
 /// and to other nodes without a copy.
 ///
+/// Writing the network buffers to the log file without first copying them into an array is
+/// untested. In a profile of warmed-up nodes, the copies between the socket and the file took 8% of
+/// the CPU time, including the zeroing of their arrays.
+///
 /// Not thread-safe: used only on the connection's event loop.
 final class RequestFrame {
 

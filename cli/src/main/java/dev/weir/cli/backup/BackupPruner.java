@@ -36,6 +36,10 @@ import java.util.stream.IntStream;
 ///   and the operator passes `--prune`.
 /// - The operator names the version with `--discard`.
 ///
+/// Removed records get one version per topic, and not one for each run that finds some. Kafka
+/// Streams deletes records every 30 seconds, so there would be thousands of versions, and none
+/// would have all records.
+///
 /// Each run needs a new instance. Not thread-safe.
 ///
 /// One partition that stays unreadable holds back the offsets of all groups, because any of them

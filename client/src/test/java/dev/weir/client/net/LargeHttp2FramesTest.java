@@ -41,6 +41,10 @@ import java.util.concurrent.TimeUnit;
 
 /// Tests [LargeHttp2Frames] with a real gRPC echo server. A relay between the client and the server
 /// records the frame sizes and forwards the bytes in fragments.
+///
+/// The parts of a large frame are kept in Netty's composite buffers, from which some Netty versions
+/// have read incorrect bytes. This test must therefore pass with each new version of Netty, as well
+/// as of gRPC.
 @Timeout(60)
 class LargeHttp2FramesTest {
 

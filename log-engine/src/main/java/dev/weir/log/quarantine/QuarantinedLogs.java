@@ -29,6 +29,9 @@ import java.util.regex.Pattern;
 /// replica but may be the last copy. Each entry is a directory named `<partition>.<milliseconds
 /// since the Unix epoch>.<reason>`, or a partition's directory in `discarded-*`.
 ///
+/// Records are added before their log is truncated. After a crash between the two steps, the
+/// repeated truncation therefore adds a second entry with the same records.
+///
 /// Thread-safe. All methods block on disk I/O.
 public final class QuarantinedLogs {
 

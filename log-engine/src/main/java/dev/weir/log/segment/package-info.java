@@ -6,6 +6,10 @@
 /// [PartitionFiles] manages the files of a partition, and [SegmentContext] holds the resources that
 /// the segments of a data directory share.
 ///
+/// [SegmentPreallocator] writes zeros instead of calling `fallocate`, which uses more CPU time with
+/// small batches (ADR 0012). It would also need a native call, and a second file descriptor for
+/// each active segment.
+///
 /// The log's writer owns its segments. Readers hold references and see only published sizes and
 /// offsets. This package must not contain logic for a log as a whole, such as offsets across
 /// segments or truncation and recovery decisions.

@@ -12,6 +12,9 @@ import java.time.Duration;
 ///
 /// Ratis waits indefinitely for its apply thread, which may hang on the disk. Without the timeout,
 /// the process would hang as well.
+///
+/// Even a normal shutdown can take a second, because the log writer of Ratis notices it only when
+/// its one-second wait for work ends.
 final class RaftServerShutdown {
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftServerShutdown.class);

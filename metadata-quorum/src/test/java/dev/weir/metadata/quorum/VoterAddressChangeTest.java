@@ -20,6 +20,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /// Tests the procedures of "Change the address of an existing node" in `operations.md`.
+///
+/// It covers only voters. Changing the address of an observer is not tested on real nodes.
 @Tag("long")
 class VoterAddressChangeTest {
     @TempDir private Path directory;

@@ -20,6 +20,9 @@ import java.util.function.Predicate;
 /// A cluster that runs from copied disks has the original's prefix, so its tombstone may cover
 /// objects that the original uses. Nothing is deleted if a manifest shows that.
 ///
+/// A rollback of the metadata does not undo a purge. Of the purged records, only those remain that
+/// local retention has not removed by the time that the leader finds the conflict.
+///
 /// @param maxVersion the highest version to delete, inclusive
 /// @param deletedMs the wall-clock time at which the tombstone's delay began
 public record TopicPurge(

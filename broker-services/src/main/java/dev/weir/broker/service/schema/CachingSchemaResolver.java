@@ -213,6 +213,9 @@ final class CachingSchemaResolver implements SchemaResolver {
     }
 
     /// Loads the text of a schema. Fails with `SCHEMA_NOT_FOUND` unless the caller may see it.
+    ///
+    /// A cached schema that the caller may not see is loaded again, because it may since have been
+    /// registered under a subject that the caller may read.
     CompletableFuture<RegisteredSchema> loadText(RequestContext caller, SchemaKey key) {
         return limitPerOwner(
                         caller,

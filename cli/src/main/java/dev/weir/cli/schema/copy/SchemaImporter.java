@@ -115,6 +115,9 @@ public final class SchemaImporter {
     }
 
     /// Returns whether the target has versions that did not come from the source.
+    ///
+    /// Such versions are kept, and show that applications use the target. An import then deletes no
+    /// version, and copies only the settings of new subjects.
     private static boolean hasOwnVersions(
             RegistryExport source, RegistryExport target, List<String> warnings) {
         var own =

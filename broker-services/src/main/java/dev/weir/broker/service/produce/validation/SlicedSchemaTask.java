@@ -18,6 +18,9 @@ import java.util.function.Consumer;
 /// Runs the validation or encoding of records as a sequence of short tasks, called slices, so that
 /// other users' work can run between them. No thread is blocked while a schema is loaded.
 ///
+/// The work must end within the request's timeout, and within 30 seconds
+/// ([ApiLimits#ACK_TIMEOUT_MS]) even if that timeout is longer.
+///
 /// A slice either completes the [#result], throws an exception that fails it, or schedules the next
 /// slice. Slices therefore never run concurrently, and the result completes on the executor.
 public final class SlicedSchemaTask<T> {

@@ -150,6 +150,9 @@ public final class ReassignmentFindings {
 
     /// Estimates the copied bytes from the offsets that the leader knows. Asking the new replicas
     /// for their sizes would let a hung target node delay the diagnosis.
+    ///
+    /// The estimate is imprecise for a compacted topic, whose offsets have gaps. `weir cluster
+    /// reassignments` shows the actual sizes.
     private static String progress(PartitionFacts facts, List<Integer> receiving) {
         if (!(facts.leader() instanceof LeaderReport.Available leader)
                 || leader.sizeBytes() == 0
