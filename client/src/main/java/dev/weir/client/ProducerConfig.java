@@ -43,7 +43,7 @@ public record ProducerConfig(
     /// [Partitioner#BY_KEY].
     ///
     /// At 100 MB/s, the buffer holds a third of a second of records, which is about the length of a
-    /// leader change.
+    /// leader change. The delivery timeout is long enough for transient failures to end.
     public static final ProducerConfig DEFAULT =
             new ProducerConfig(
                     Acks.ALL,

@@ -31,7 +31,9 @@ import io.netty.util.AsciiString;
 /// Servers also consolidate flushes, so that the writes of one event loop iteration need one system
 /// call per connection. Otherwise HTTP/2 would flush window updates after each read and gRPC would
 /// flush responses one task later, and each flush would wake the peer. Clients have few writes to
-/// combine, so for them consolidation costs more than it saves.
+/// combine, so for them consolidation costs more than it saves. Writes with only a window update
+/// would be a quarter of a node's writes. With one replica and batches of 256 KiB, avoiding them
+/// saves about 4% of its CPU time.
 ///
 /// Frames of 1 MiB would gain nothing more, and would make the peer wait for its flow-control
 /// window.
