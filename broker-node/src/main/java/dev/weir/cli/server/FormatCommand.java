@@ -31,9 +31,10 @@ import java.util.concurrent.Callable;
                     + " Run it once, before the node's first start.",
             "A node formats itself only if cluster.initial.nodes is set; see"
                     + " docs/guides/containers.md.",
-            "Prints the cluster id and the node's entry for quorum.voters. Format all voters first,"
-                + " then add all entries to every node's configuration file, then start the nodes."
-                + " A node with cluster.bootstrap starts as an observer and has no entry."
+            "Prints the cluster id and the node's entry for quorum.voters. For a new cluster,"
+                + " format all voters, add all entries to every node's configuration file, and"
+                + " start the nodes. Never add an entry to the file of a cluster that has run. A"
+                + " node with cluster.bootstrap starts as an observer and has no entry."
         },
         footer = {
             "",
@@ -129,7 +130,24 @@ public final class FormatCommand implements Callable<Integer> {
                                 : "formatted %s for node %d%n",
                         config.dataDir(),
                         config.nodeId());
+        boolean isNewCluster = cluster != null && cluster.id == null;
+        if (isVoter && !isNewCluster && !isSkipped) {
+            warnAboutEntry(config.nodeId());
+        }
         return 0;
+    }
+
+    /// The second node of a new cluster can have the same file and options as the replacement of a
+    /// lost one, and `weir cluster add-voter` needs the entry, so it cannot be left out.
+    private void warnAboutEntry(int nodeId) {
+        spec.commandLine()
+                .getErr()
+                .printf(
+                        "warning: do not put the voter entry into quorum.voters if the cluster has"
+                            + " ever run: newly formatted voters could start a second quorum with"
+                            + " empty metadata. If this node replaces a voter, start it and run"
+                            + " 'weir cluster replace-voter %d'%n",
+                        nodeId);
     }
 
     /// Warns if the node has partition data but new metadata. This is not an error, because the

@@ -62,6 +62,20 @@ class FormatCommandTest {
     }
 
     @Test
+    void saysWhenTheEntryMustNotBeUsedUnlessTheClusterIsNew() throws IOException {
+        assertThat(format("--new-cluster")).isZero();
+        assertThat(err.toString()).doesNotContain("quorum.voters");
+        var entry = out.toString().lines().toList().getLast().substring("voter ".length());
+        Files.writeString(config, Files.readString(config) + "quorum.voters=" + entry + "\n");
+        delete(directory.resolve("data"));
+
+        assertThat(format("--cluster-id", CLUSTER.toString())).isZero();
+
+        assertThat(err.toString())
+                .contains("do not put the voter entry into quorum.voters", "replace-voter 2");
+    }
+
+    @Test
     void printsNoVoterEntryForObserver() throws IOException {
         Files.writeString(
                 config, "node.id=4\ndata.dir=data\ncluster.bootstrap=n1.example.org:9402\n");
