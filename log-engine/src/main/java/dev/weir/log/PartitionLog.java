@@ -250,9 +250,14 @@ public final class PartitionLog implements AutoCloseable {
     ///   of a full disk's reserve if a transaction has not ended.
     public AppendResult appendReplicated(
             ByteBuffer batches, long highWatermark, boolean isNeeded, long nowMs) {
-        return counted(
-                log.appendAsFollower(List.of(batches), highWatermark, markedEpoch, isNeeded, nowMs),
-                nowMs);
+        var result =
+                log.appendAsFollower(List.of(batches), highWatermark, markedEpoch, isNeeded, nowMs);
+        if (result.baseOffset() >= highWatermark) {
+            return counted(result, nowMs);
+        }
+        // These records were committed without this replica, so they are copied and not new.
+        writes.onCopied(nowMs);
+        return result;
     }
 
     private AppendResult counted(AppendResult result, long nowMs) {
@@ -260,7 +265,8 @@ public final class PartitionLog implements AutoCloseable {
         return result;
     }
 
-    /// Returns the average append rate during the last minute, in bytes per second. Thread-safe.
+    /// Returns the average append rate during the last minute, in bytes per second. Records that a
+    /// follower copies to catch up do not count. Thread-safe.
     ///
     /// @param nowMs the wall-clock time
     public long writtenBytesPerSecond(long nowMs) {
@@ -276,14 +282,16 @@ public final class PartitionLog implements AutoCloseable {
 
     /// Returns whether this process has appended at or after a wall-clock time. Thread-safe.
     public boolean hasAppendedSince(long timeMs) {
-        return writes.lastWriteMs().orElse(Long.MIN_VALUE) >= timeMs;
+        return writes.lastAppendMs().orElse(Long.MIN_VALUE) >= timeMs;
     }
 
     /// Returns the wall-clock time of the last append. If there has been none since the log was
-    /// opened, returns the largest record timestamp, or empty if no record has one. Thread-safe.
+    /// opened, or it only copied older records, returns the largest record timestamp, or empty if
+    /// no record has one. Thread-safe.
     public OptionalLong lastWriteMs() {
-        return writes.lastWriteMs().isPresent()
-                ? writes.lastWriteMs()
+        var written = writes.lastWriteMs();
+        return written.isPresent()
+                ? written
                 : log.segments().all().stream()
                         .mapToLong(LogSegment::maxTimestampMs)
                         .filter(ms -> ms >= 0)

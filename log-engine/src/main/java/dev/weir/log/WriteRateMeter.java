@@ -12,12 +12,13 @@ final class WriteRateMeter {
     private static final long SLOT_MS = 10_000;
 
     /// For each slot, its 10-second interval since the Unix epoch and the bytes appended in that
-    /// interval. Published by the write to [#lastWriteMs].
+    /// interval. Published by the write to [#lastAppendMs].
     private final long[] slots = new long[SLOTS];
 
     private final long[] bytes = new long[SLOTS];
 
-    private volatile long lastWriteMs;
+    private volatile long lastAppendMs;
+    private volatile boolean isLastAppendCopy;
 
     void add(int sizeBytes, long nowMs) {
         var slot = nowMs / SLOT_MS;
@@ -27,14 +28,21 @@ final class WriteRateMeter {
             bytes[index] = 0;
         }
         bytes[index] += sizeBytes;
-        lastWriteMs = nowMs;
+        isLastAppendCopy = false;
+        lastAppendMs = nowMs;
+    }
+
+    /// Notes an append of records that were written to the partition earlier.
+    void onCopied(long nowMs) {
+        isLastAppendCopy = true;
+        lastAppendMs = nowMs;
     }
 
     /// Returns the average number of bytes per second during the last minute.
     long bytesPerSecond(long nowMs) {
         var slot = nowMs / SLOT_MS;
         var sum = 0L;
-        for (var index = 0; lastWriteMs > 0 && index < SLOTS; index++) {
+        for (var index = 0; lastAppendMs > 0 && index < SLOTS; index++) {
             if (slots[index] > slot - SLOTS && slots[index] <= slot) {
                 sum += bytes[index];
             }
@@ -43,7 +51,12 @@ final class WriteRateMeter {
     }
 
     /// Returns the wall-clock time of the last append, or empty if there has been none.
+    OptionalLong lastAppendMs() {
+        return lastAppendMs == 0 ? OptionalLong.empty() : OptionalLong.of(lastAppendMs);
+    }
+
+    /// Like [#lastAppendMs], but also empty if that append was a copy.
     OptionalLong lastWriteMs() {
-        return lastWriteMs == 0 ? OptionalLong.empty() : OptionalLong.of(lastWriteMs);
+        return isLastAppendCopy ? OptionalLong.empty() : lastAppendMs();
     }
 }

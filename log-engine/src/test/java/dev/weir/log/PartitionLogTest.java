@@ -142,6 +142,26 @@ class PartitionLogTest {
     }
 
     @Test
+    void recordsThatAFollowerCopiesToCatchUpAreNotNewWrites() {
+        long nowMs = 4_000_000_000_000L;
+        var copied = batch("a".repeat(600), 1);
+        RecordBatch.stamp(copied, 0, 0, 1);
+        var live = batch("b".repeat(600), 1);
+        RecordBatch.stamp(live, 0, 1, 1);
+
+        log.appendReplicated(copied, 1, nowMs);
+
+        assertThat(log.writtenBytesPerSecond(nowMs)).isZero();
+        assertThat(log.lastWriteMs()).hasValue(RecordBatch.peek(copied, 0).maxTimestampMs());
+        assertThat(log.hasAppendedSince(nowMs)).isTrue();
+
+        log.appendReplicated(live, 1, nowMs);
+
+        assertThat(log.writtenBytesPerSecond(nowMs)).isPositive();
+        assertThat(log.lastWriteMs()).hasValue(nowMs);
+    }
+
+    @Test
     void rejectsDecreasingLeaderEpoch() {
         log.append(batch("a", 1), 3, 0);
 
