@@ -155,7 +155,9 @@ final class ResolutionReport {
     }
 
     private void visitFields(Resolver.Action action, Schema writer, Path recordPath) {
-        if (!visited.add(new SeenPair(action, writer))) {
+        // Each field of a refused record is resolved separately, which creates new actions.
+        Object resolved = action instanceof Resolver.RecordAdjust ? action : action.reader;
+        if (!visited.add(new SeenPair(resolved, writer))) {
             return;
         }
         for (Schema.Field field : action.reader.getFields()) {
@@ -174,10 +176,14 @@ final class ResolutionReport {
                     reportName(action.reader, writer, recordPath);
                 }
             } else if (source >= 0) {
+                Schema written = writer.getFields().get(source).schema();
                 if (action instanceof Resolver.RecordAdjust record) {
+                    visit(record.fieldActions[source], written, path);
+                } else if (found.size() < SchemaLimits.MAX_INCOMPATIBILITIES) {
                     visit(
-                            record.fieldActions[source],
-                            writer.getFields().get(source).schema(),
+                            resolveField(
+                                    field.schema(), action.writer.getFields().get(source).schema()),
+                            written,
                             path);
                 }
             } else if (!field.hasDefaultValue()) {
@@ -192,6 +198,14 @@ final class ResolutionReport {
                 reportDefault(field.name(), path);
             }
         }
+    }
+
+    /// The resolver stops at a record's first missing default, and so hides its other problems.
+    private Resolver.Action resolveField(Schema reader, Schema renamed) {
+        LibraryCost cost = new LibraryCost(budget);
+        cost.chargeAliases(cost.chargeTraversal(reader), cost.chargeTraversal(renamed));
+        ComparisonCost.charge(reader, renamed, budget);
+        return Resolver.resolve(renamed, reader, new DefaultChecker());
     }
 
     private void compareLogicalTypes(Schema reader, Schema writer, Path path) {

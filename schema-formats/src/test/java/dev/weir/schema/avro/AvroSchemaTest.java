@@ -276,4 +276,22 @@ class AvroSchemaTest {
                 .map(found -> found.path() + " " + found.rule())
                 .containsExactly(expected);
     }
+
+    @Test
+    void missingDefaultHidesNoOtherProblemOfARecursiveRecord() throws Exception {
+        String next = field("next", "['null','R']");
+        String inner = field("inner", record("I", INT_FIELD, field("added", "'int'")));
+
+        assertFindings(
+                record("R", field("new", "'int'"), INT_FIELD, inner, next),
+                record(
+                        "R",
+                        field("a", "'string'"),
+                        field("inner", record("I", field("a", "'string'"))),
+                        next),
+                "R.new READER_FIELD_MISSING_DEFAULT_VALUE",
+                "R.a TYPE_MISMATCH",
+                "R.inner.a TYPE_MISMATCH",
+                "R.inner.added READER_FIELD_MISSING_DEFAULT_VALUE");
+    }
 }
