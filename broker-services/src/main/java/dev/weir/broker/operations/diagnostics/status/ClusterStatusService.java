@@ -27,7 +27,6 @@ import dev.weir.metadata.image.MetadataHistoryEntry;
 import dev.weir.time.Clock;
 
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -229,10 +228,7 @@ public final class ClusterStatusService {
                 || (query.userInitiatedOnly() && change.batch().author().isEmpty())) {
             return Optional.empty();
         }
-        return ChangeDescription.of(change, visibility)
-                .filter(
-                        description ->
-                                description.text().toLowerCase(Locale.ROOT).contains(substring))
+        return ChangeDescription.ifMatching(change, visibility, substring)
                 .map(
                         description ->
                                 new ClusterChange(

@@ -61,6 +61,13 @@ public record ChangeDescription(
     /// if nothing remains, or only internal bookkeeping.
     public static Optional<ChangeDescription> of(
             MetadataHistoryEntry change, Visibility visibility) {
+        return ifMatching(change, visibility, "");
+    }
+
+    /// Like [#of(MetadataHistoryEntry, Visibility)], but also empty unless the visible part of the
+    /// entry contains `substring`, which is in lower case; see [ChangeSearch].
+    public static Optional<ChangeDescription> ifMatching(
+            MetadataHistoryEntry change, Visibility visibility, String substring) {
         var batch = change.batch();
         var visible =
                 batch.records().stream()
@@ -71,13 +78,14 @@ public record ChangeDescription(
         }
         var filtered =
                 new MetadataBatch(batch.activationId(), batch.seq(), visible, batch.author());
-        return of(
+        var entry =
                 new MetadataHistoryEntry(
                         change.offset(),
                         change.timeMs(),
                         filtered,
                         change.before(),
-                        change.after()));
+                        change.after());
+        return of(entry).filter(description -> ChangeSearch.matches(entry, description, substring));
     }
 
     private static boolean isVisible(
@@ -191,7 +199,7 @@ public record ChangeDescription(
                     case TopicDeleted _ -> "deleted";
                     default -> "expanded";
                 };
-        // The text has every name, because a search of the history must find each topic.
+
         var text = "%s %s topics %s".formatted(actor, verb, String.join(", ", names));
         return Optional.of(new ChangeDescription(text, "", List.copyOf(names), List.of()));
     }
@@ -386,6 +394,12 @@ public record ChangeDescription(
     private static String value(String key, String value) {
         if (key.equals(GroupConfigKeys.FILTER.name())) {
             return value.isBlank() ? "none" : "an expression";
+        }
+        boolean isLimit = key.endsWith(".ms") || key.endsWith(".bytes");
+        if (isLimit
+                && (value.equals(String.valueOf(Long.MAX_VALUE))
+                        || (value.equals("-1") && key.contains("retention.")))) {
+            return "no limit";
         }
         try {
             return key.endsWith(".ms") && Long.parseLong(value) > 0

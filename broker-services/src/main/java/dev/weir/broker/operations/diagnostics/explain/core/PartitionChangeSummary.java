@@ -14,10 +14,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Summarizes the leader and ISR changes in one metadata batch as a single sentence for the
 /// metadata history, regardless of the number of partitions.
 final class PartitionChangeSummary {
+
+    private static final int MAX_NAMES_IN_TEXT = 2;
+    private static final int MAX_NAMES_IN_DETAIL = 50;
 
     private final List<String> isrShrunk = new ArrayList<>();
     private final List<String> isrExpanded = new ArrayList<>();
@@ -59,7 +64,10 @@ final class PartitionChangeSummary {
                 .map(
                         text ->
                                 new ChangeDescription(
-                                        text, "", List.copyOf(summary.topics), summary.nodes()));
+                                        text,
+                                        summary.detail(),
+                                        List.copyOf(summary.topics),
+                                        summary.nodes()));
     }
 
     private void add(String topic, String name, PartitionState before, PartitionState after) {
@@ -97,6 +105,24 @@ final class PartitionChangeSummary {
         }
     }
 
+    /// Names the partitions, if the text has only their number.
+    private String detail() {
+        var names =
+                Stream.of(leaderless, leaderChanged, isrShrunk, isrExpanded)
+                        .flatMap(List::stream)
+                        .distinct()
+                        .toList();
+        if (names.size() <= MAX_NAMES_IN_TEXT) {
+            return "";
+        }
+        int unlisted = names.size() - MAX_NAMES_IN_DETAIL;
+        return names.stream()
+                .limit(MAX_NAMES_IN_DETAIL)
+                .collect(
+                        Collectors.joining(
+                                ", ", "", unlisted > 0 ? " and " + unlisted + " more" : ""));
+    }
+
     private List<Integer> nodes() {
         var nodes = new TreeSet<>(removedReplicas);
         nodes.addAll(addedReplicas);
@@ -130,7 +156,7 @@ final class PartitionChangeSummary {
     }
 
     private static String partitions(List<String> names) {
-        return names.size() <= 2
+        return names.size() <= MAX_NAMES_IN_TEXT
                 ? String.join(" and ", names)
                 : DisplayText.partitions((int) names.stream().distinct().count());
     }

@@ -63,7 +63,8 @@ final class SecurityChangeSummary {
                 List.of());
     }
 
-    private static String describe(SecurityRecord record, MetadataHistoryEntry change) {
+    /// Describes one record, without its author.
+    static String describe(SecurityRecord record, MetadataHistoryEntry change) {
         var before = change.before().security();
         return switch (record) {
             case CredentialSet set ->

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.foundation.security.core.Visibility;
 import dev.weir.common.RemoteLogState;
 import dev.weir.common.config.ConfigScope;
+import dev.weir.common.security.QuotaEntity;
+import dev.weir.common.security.QuotaKey;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.MetadataHistoryEntry;
 import dev.weir.metadata.record.ConfigSet;
@@ -15,6 +17,7 @@ import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.RemoteLogChanged;
+import dev.weir.metadata.record.SecurityRecord;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
 
@@ -25,6 +28,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
+import java.util.stream.IntStream;
 
 /// Tests the text that [ChangeDescription] produces for entries of the metadata history.
 class ChangeDescriptionTest {
@@ -190,5 +194,66 @@ class ChangeDescriptionTest {
         var entry = new MetadataHistoryEntry(8, 1_000, batch, before, before.with(batch.records()));
         return ChangeDescription.of(entry, new Visibility(_ -> false, _ -> false))
                 .map(ChangeDescription::text);
+    }
+
+    @Test
+    void searchFindsEveryPartOfAnEntry() {
+        var records = new ArrayList<MetadataRecord>();
+        IntStream.range(0, 30).forEach(i -> records.add(new SecurityRecord.UserBlocked("u" + i)));
+        records.add(
+                new SecurityRecord.QuotaSet(
+                        new QuotaEntity(
+                                new QuotaEntity.Named("bob"),
+                                QuotaEntity.ABSENT,
+                                QuotaEntity.ABSENT),
+                        QuotaKey.PRODUCER_BYTE_RATE,
+                        5));
+
+        assertThat(List.of("u1", "u29", "bob", "quota", "10.0.9.14", "grpc"))
+                .allMatch(text -> isFound(text, records, Visibility.ALL));
+        assertThat(List.of("u30", "acl", "topic"))
+                .noneMatch(text -> isFound(text, records, Visibility.ALL));
+    }
+
+    @Test
+    void searchFindsOnlyTheVisiblePartitionsOfAnEntry() {
+        List<MetadataRecord> records =
+                List.of(
+                        new ConfigSet(new ConfigScope.Cluster(), "retention.bytes", "5"),
+                        new PartitionChanged(
+                                PartitionScenario.TOPIC,
+                                0,
+                                OptionalInt.of(2),
+                                4,
+                                8,
+                                List.of(2, 3),
+                                List.of(),
+                                List.of(),
+                                false,
+                                0,
+                                List.of(),
+                                0));
+        var hidden = new Visibility(_ -> false, _ -> false);
+
+        assertThat(List.of("t-0", "leader"))
+                .allMatch(text -> isFound(text, records, Visibility.ALL))
+                .noneMatch(text -> isFound(text, records, hidden));
+    }
+
+    @Test
+    void describesTheLargestValueOfALimitInWords() {
+        var record =
+                new ConfigSet(
+                        new ConfigScope.Cluster(),
+                        "max.compaction.lag.ms",
+                        String.valueOf(Long.MAX_VALUE));
+
+        assertThat(describe(Optional.of(ADMIN), record).text()).endsWith(" to no limit");
+    }
+
+    private boolean isFound(String text, List<MetadataRecord> records, Visibility visibility) {
+        var batch = new MetadataBatch(1, 1, records, Optional.of(ADMIN));
+        var entry = new MetadataHistoryEntry(8, 1_000, batch, before, before.with(records));
+        return ChangeDescription.ifMatching(entry, visibility, text).isPresent();
     }
 }
