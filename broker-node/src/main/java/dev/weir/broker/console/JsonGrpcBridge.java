@@ -101,7 +101,8 @@ final class JsonGrpcBridge {
             return ConsoleResponse.error(
                     Status.Code.INVALID_ARGUMENT,
                     "INVALID_REQUEST",
-                    String.valueOf(e.getMessage()));
+                    JsonFieldErrors.find(text, method.requestPrototype.getDescriptorForType())
+                            .orElse(String.valueOf(e.getMessage())));
         } catch (StatusRuntimeException e) {
             var trailers = e.getTrailers();
             var reason = trailers == null ? null : trailers.get(ApiErrorMapper.REASON);
