@@ -11,6 +11,7 @@ import dev.weir.api.v1.AlterVotersResponse;
 import dev.weir.api.v1.AttachRemoteLogRequest;
 import dev.weir.api.v1.AttachRemoteLogResponse;
 import dev.weir.api.v1.CommitOffsetsResponse;
+import dev.weir.api.v1.ConfigEntry;
 import dev.weir.api.v1.CreateTopicResponse;
 import dev.weir.api.v1.DeleteGroupResponse;
 import dev.weir.api.v1.DeleteRecordsResponse;
@@ -49,6 +50,7 @@ import dev.weir.api.v1.RemoveBrokerResponse;
 import dev.weir.api.v1.RemoveVoterResponse;
 import dev.weir.api.v1.ReplaceVoterResponse;
 import dev.weir.api.v1.SalvagePartitionResponse;
+import dev.weir.api.v1.TopicDescription;
 import dev.weir.api.v1.TransactionDescription;
 
 import org.jspecify.annotations.Nullable;
@@ -108,6 +110,10 @@ public interface Admin {
     /// @return the metadata offset of the deletion
     DeleteTopicResponse deleteTopic(String name);
 
+    /// Deletes a topic that [#describeTopic] has returned. Fails with `UNKNOWN_TOPIC_ID` if it has
+    /// been deleted since, even if another topic has its name.
+    DeleteTopicResponse deleteTopic(TopicDescription topic);
+
     /// Adds partitions to a topic and changes its configuration, with [AlterMode#KEEP_RECORDS]. A
     /// change that would delete stored records is rejected.
     ///
@@ -123,6 +129,11 @@ public interface Admin {
     ///   deletes
     AlterTopicResponse alterTopic(String name, TopicChange change, AlterMode mode);
 
+    /// Changes a topic that an earlier call has described. Fails with `UNKNOWN_TOPIC_ID` if it has
+    /// been deleted since, and with `PRECONDITION_FAILED` if one of the changed keys has another
+    /// override.
+    AlterTopicResponse alterTopic(TopicDescription topic, TopicChange change, AlterMode mode);
+
     /// Deletes the records before a position in each partition (KIP-107). The deletion is
     /// permanent, even across leader changes. Records cannot be deleted from a topic whose cleanup
     /// policy is only `compact`.
@@ -132,6 +143,12 @@ public interface Admin {
     /// @return one result per partition, in the map's iteration order. Check
     ///   [AdminResults#failure], because partitions can fail individually.
     DeleteRecordsResponse deleteRecords(Map<TopicPartition, StartPosition> before);
+
+    /// Deletes records of a topic that [#describeTopic] has returned. Fails with `UNKNOWN_TOPIC_ID`
+    /// if it has been deleted since.
+    ///
+    /// @param before the first record to keep, by partition
+    DeleteRecordsResponse deleteRecords(TopicDescription topic, Map<Integer, StartPosition> before);
 
     /// Returns all topics except Weir's internal ones, sorted by name.
     ListTopicsResponse listTopics();
@@ -189,6 +206,18 @@ public interface Admin {
     /// @return the metadata offset of the change, and the stored records that it deletes
     AlterConfigsResponse alterConfigs(
             ConfigResource scope, Map<String, String> set, List<String> remove, AlterMode mode);
+
+    /// Like [#alterConfigs(ConfigResource, Map, List, AlterMode)], but fails with
+    /// `PRECONDITION_FAILED` if the resource's own value of a changed key is no longer that in
+    /// `seen`.
+    ///
+    /// @param seen what [#describeConfigs] has returned for the resource
+    AlterConfigsResponse alterConfigs(
+            ConfigResource scope,
+            Map<String, String> set,
+            List<String> remove,
+            AlterMode mode,
+            List<ConfigEntry> seen);
 
     /// Lists the records that nodes keep in quarantine because they may be the last copy. The
     /// response names the nodes that did not respond.

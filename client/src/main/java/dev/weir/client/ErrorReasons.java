@@ -76,6 +76,7 @@ public final class ErrorReasons {
     public static final String OUT_OF_ORDER_SEQUENCE = "OUT_OF_ORDER_SEQUENCE";
     public static final String PARTITION_LIMIT = "PARTITION_LIMIT";
     public static final String POLICY_VIOLATION = "POLICY_VIOLATION";
+    public static final String PRECONDITION_FAILED = "PRECONDITION_FAILED";
     public static final String PROCESSING_TIMED_OUT = "PROCESSING_TIMED_OUT";
     public static final String PRODUCER_FENCED = "PRODUCER_FENCED";
     public static final String QUORUM_AT_RISK = "QUORUM_AT_RISK";

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
+import dev.weir.api.v1.CountDeadLettersResponse;
 import dev.weir.api.v1.DescribeShareGroupResponse;
 import dev.weir.api.v1.GiveUpRecordResponse;
 import dev.weir.api.v1.ListShareGroupsResponse;
@@ -38,9 +39,20 @@ public interface ShareGroupAdmin {
     /// if the group has not reached the record.
     GiveUpRecordResponse giveUp(String group, TopicPartition partition, long offset);
 
-    /// Appends dead letters that have not been resent yet to their source partitions, at least
-    /// once. Every group that reads those partitions receives them. Repeat the call until the
-    /// response has `done` set.
+    /// Counts the group's dead letters that have not been resent yet. The node reads the
+    /// dead-letter topic for up to 2 seconds, and returns a lower bound if that is not enough.
+    CountDeadLettersResponse countDeadLetters(String group);
+
+    /// Like [#resendDeadLetters(String, int, List, boolean)], but only for the letters that
+    /// [#countDeadLetters] has counted. Fails with `PRECONDITION_FAILED` if the group has another
+    /// dead-letter topic by now.
+    ResendDeadLettersResponse resendDeadLetters(
+            String group, CountDeadLettersResponse counted, boolean skipsInvalid);
+
+    /// Appends dead letters that have not been resent yet to their source partitions. Every group
+    /// that reads those partitions receives them. Repeat the call until the response has `done`
+    /// set. Each letter is appended once, also if several callers run at once, or if a failed call
+    /// is repeated within 24 hours.
     ///
     /// @param maxRecords from 1 to 500, or 0 for 500
     /// @param endOffsets empty in the first call, and then those of the previous response

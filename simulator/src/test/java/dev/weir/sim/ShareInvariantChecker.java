@@ -199,7 +199,7 @@ final class ShareInvariantChecker {
         if (response instanceof GroupEffect.StatusResponse) {
             return; // A request that fails must change nothing.
         }
-        if (request.event() instanceof ShareEvent.ResetOffsets(var offsets)) {
+        if (request.event() instanceof ShareEvent.ResetOffsets(var offsets, _)) {
             offsets.forEach((partition, offset) -> onReset(partition, offset, response != null));
         } else if (request.event() instanceof ShareEvent.Poll poll) {
             onPoll(

@@ -356,6 +356,7 @@ final class SimGroupConsumer extends SimGroupClient {
                     GROUP_TYPE_MISMATCH,
                     UNKNOWN_GROUP,
                     NOT_OWNER,
+                    POSITION_CHANGED,
                     OFFSETS_PENDING ->
                     new MembershipEndReason.Rejected(CAUSE);
         };

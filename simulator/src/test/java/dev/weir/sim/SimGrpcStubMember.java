@@ -187,6 +187,7 @@ final class SimGrpcStubMember extends SimGroupClient {
                     GROUP_TYPE_MISMATCH,
                     UNKNOWN_GROUP,
                     NOT_OWNER,
+                    POSITION_CHANGED,
                     OFFSETS_PENDING,
                     FENCED_EPOCH -> {
                 simulation.counters().rejectedMembers++;

@@ -65,7 +65,7 @@ final class SimRecordDeleter {
                         new ControllerCommand.DeleteRecords(new TreeMap<>(Map.of(id, deletion))),
                         outcome -> {
                             if (outcome instanceof CommandOutcome.Committed(var result, _)
-                                    && result instanceof CommandResult.Deleted(var deleted)
+                                    && result instanceof CommandResult.Deleted(var deleted, _)
                                     && deleted.contains(id)) {
                                 simulation.counters().deletions++;
                                 awaitLeader(partition, deletion);

@@ -103,7 +103,9 @@ public final class ConsoleServer implements AutoCloseable {
         this.dependencies = dependencies;
         this.login = dependencies.login;
         this.bridge = new JsonGrpcBridge(dependencies.services);
-        this.resender = new ResendHandler(dependencies.clients, dependencies.filterMemory);
+        this.resender =
+                new ResendHandler(
+                        dependencies.clients, dependencies.metadata, dependencies.filterMemory);
         listener = listeners.open(address, this::handle);
     }
 

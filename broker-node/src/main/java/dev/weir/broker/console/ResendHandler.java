@@ -5,11 +5,16 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
+import com.google.protobuf.ByteString;
 
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.TopicErrors;
 import dev.weir.broker.foundation.limits.memory.MemoryBudget;
+import dev.weir.broker.foundation.net.TopicRefs;
 import dev.weir.broker.foundation.security.RequestContext;
+import dev.weir.broker.foundation.security.RequestedTopic;
+import dev.weir.broker.service.catalog.MetadataReadService;
 import dev.weir.broker.service.fetch.filter.RecordMatcher;
 import dev.weir.broker.service.fetch.model.TimeRange;
 import dev.weir.broker.service.resend.RecordResender;
@@ -19,16 +24,18 @@ import dev.weir.client.WeirClient;
 
 import org.jspecify.annotations.Nullable;
 
+import java.util.Base64;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /// Handles the console's `POST /resend` request, which copies matching records to another topic.
 /// Each request runs one step of a [RecordResender].
 ///
-/// The request has `topic`, `partition`, `fromOffset`, `endOffset`, and optionally `target`,
-/// `filter` with its `mode`, `sinceMs` and `untilMs`. Other fields are rejected, because ignoring a
-/// misspelled condition would send too many records. The response has the components of
+/// The request has `topic`, `partition`, `fromOffset`, `endOffset`, and optionally `topicId`,
+/// `target`, `filter` with its `mode`, `sinceMs` and `untilMs`. Other fields are rejected, because
+/// ignoring a misspelled condition would send too many records. The response has the components of
 /// [ResendResult]. Offsets are JSON strings.
 final class ResendHandler {
 
@@ -38,6 +45,7 @@ final class ResendHandler {
     private static final List<String> FIELDS =
             List.of(
                     "topic",
+                    "topicId",
                     "partition",
                     "fromOffset",
                     "endOffset",
@@ -48,6 +56,7 @@ final class ResendHandler {
                     "untilMs");
 
     private final Function<RequestContext, WeirClient> clients;
+    private final MetadataReadService metadata;
     private final MemoryBudget filterMemory;
 
     /// The session of the latest step, which its caller's next step reuses to keep the producer id.
@@ -63,7 +72,11 @@ final class ResendHandler {
         }
     }
 
-    ResendHandler(Function<RequestContext, WeirClient> clients, MemoryBudget filterMemory) {
+    ResendHandler(
+            Function<RequestContext, WeirClient> clients,
+            MetadataReadService metadata,
+            MemoryBudget filterMemory) {
+        this.metadata = metadata;
         this.clients = clients;
         this.filterMemory = filterMemory;
     }
@@ -78,7 +91,9 @@ final class ResendHandler {
     private ConsoleResponse runStep(RequestContext caller, String body) {
         var session = take(caller);
         try {
-            var request = request(body, filterMemory.forOwner(caller.owner()));
+            var json = parse(body);
+            requireTopicId(json, caller);
+            var request = request(json, filterMemory.forOwner(caller.owner()));
             try {
                 return ConsoleResponse.json(json(session.resender().step(request)).toString());
             } finally {
@@ -88,6 +103,27 @@ final class ResendHandler {
             return ConsoleResponse.of(e.error());
         } finally {
             keep(session);
+        }
+    }
+
+    /// The offsets of a request mean nothing in a topic that was created again.
+    private void requireTopicId(JsonObject json, RequestContext caller) {
+        if (!json.has("topicId")) {
+            return;
+        }
+        UUID id;
+        try {
+            id =
+                    TopicRefs.id(
+                            ByteString.copyFrom(Base64.getDecoder().decode(text(json, "topicId"))));
+        } catch (IllegalArgumentException _) {
+            throw new ApiException(ApiError.badField("topicId", "must be Base64"));
+        }
+        if (!metadata.view(caller)
+                .topic(new RequestedTopic.ById(id))
+                .name()
+                .equals(text(json, "topic"))) {
+            throw new ApiException(TopicErrors.unknown(id));
         }
     }
 
@@ -118,8 +154,7 @@ final class ResendHandler {
         }
     }
 
-    private static RecordResender.Request request(String body, MemoryBudget memory) {
-        var json = parse(body);
+    private static RecordResender.Request request(JsonObject json, MemoryBudget memory) {
         for (var field : json.keySet()) {
             if (!FIELDS.contains(field)) {
                 throw new ApiException(

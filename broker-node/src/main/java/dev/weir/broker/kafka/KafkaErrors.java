@@ -53,6 +53,7 @@ public final class KafkaErrors {
                     SALVAGE_FAILED,
                     POLICY_VIOLATION,
                     DELETION_NOT_CONFIRMED,
+                    PRECONDITION_FAILED,
                     NODE_UNREACHABLE,
                     PARTITION_LIMIT ->
                     Errors.POLICY_VIOLATION;

@@ -190,12 +190,7 @@ public final class BrokerCommand extends Subcommand.Group {
                         "nothing to change: specify --config or --remove-config");
             }
             var scope = new ConfigResource.Broker(nodeId);
-            new ConfigChangeConfirmer<>(
-                            this,
-                            confirmation,
-                            mode -> client.admin().alterConfigs(scope, configs, removed, mode),
-                            AlterConfigsResponse::getDeletionPlan)
-                    .run()
+            ConfigChangeConfirmer.alter(this, confirmation, client.admin(), scope, configs, removed)
                     .ifPresent(this::report);
         }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.config;
 
-import dev.weir.api.v1.AlterConfigsResponse;
 import dev.weir.cli.command.ClientCommand;
 import dev.weir.cli.command.ConfirmationOptions;
 import dev.weir.cli.output.JsonBuilder;
@@ -53,14 +52,8 @@ public final class ClusterConfigCommand extends ClientCommand {
         var json = JsonBuilder.object();
         if (!configs.isEmpty() || !removed.isEmpty()) {
             var response =
-                    new ConfigChangeConfirmer<>(
-                                    this,
-                                    confirmation,
-                                    mode ->
-                                            client.admin()
-                                                    .alterConfigs(scope, configs, removed, mode),
-                                    AlterConfigsResponse::getDeletionPlan)
-                            .run();
+                    ConfigChangeConfirmer.alter(
+                            this, confirmation, client.admin(), scope, configs, removed);
             if (response.isEmpty()) {
                 return;
             }

@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.config;
 
+import dev.weir.api.v1.AlterConfigsResponse;
 import dev.weir.api.v1.DeletionEstimate;
 import dev.weir.api.v1.DeletionPlan;
 import dev.weir.cli.command.ClientCommand;
 import dev.weir.cli.command.ConfirmationOptions;
 import dev.weir.cli.output.JsonBuilder;
 import dev.weir.cli.output.TextTable;
+import dev.weir.client.Admin;
 import dev.weir.client.AlterMode;
+import dev.weir.client.ConfigResource;
 import dev.weir.common.config.ConfigUnit;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -29,20 +33,39 @@ public record ConfigChangeConfirmer<T>(
         Function<T, DeletionPlan> planOf,
         Function<T, List<String>> irreversibleEffects) {
 
-    /// Creates a confirmer for a change whose only irreversible effect is its deletion plan.
-    public ConfigChangeConfirmer(
+    /// Changes the configuration of a resource; see [#run].
+    public static Optional<AlterConfigsResponse> alter(
             ClientCommand command,
             ConfirmationOptions confirmation,
-            Function<AlterMode, T> change,
-            Function<T, DeletionPlan> planOf) {
-        this(command, confirmation, change, planOf, _ -> List.of());
+            Admin admin,
+            ConfigResource scope,
+            Map<String, String> set,
+            List<String> removed) {
+        return new ConfigChangeConfirmer<>(
+                        command,
+                        confirmation,
+                        mode -> admin.alterConfigs(scope, set, removed, mode),
+                        AlterConfigsResponse::getDeletionPlan,
+                        _ -> List.of())
+                .run(
+                        _ -> {
+                            var seen = admin.describeConfigs(scope).getConfigsList();
+                            return mode -> admin.alterConfigs(scope, set, removed, mode, seen);
+                        });
+    }
+
+    /// Like [#run(Function)], without preconditions.
+    public Optional<T> run() {
+        return run(_ -> change);
     }
 
     /// Applies the change and, unless the output is JSON, prints its deletion plan.
     ///
+    /// @param pin called with the preview before the user is asked. Returns the change with the
+    ///   precondition that what was shown is still true
     /// @return the response, or empty after a dry run, in which case all output has been printed
     /// @throws CommandFailedException if the deletion was not confirmed
-    public Optional<T> run() {
+    public Optional<T> run(Function<T, Function<AlterMode, T>> pin) {
         if (confirmation.isConfirmed()) {
             var response = change.apply(AlterMode.ALLOW_DELETION);
             if (!command.isJsonOutput()) {
@@ -56,8 +79,10 @@ public record ConfigChangeConfirmer<T>(
         boolean deletes = plan.getTotalPartitions() > 0;
         if (!deletes && !confirmation.isDryRun()) {
             if (!effects.isEmpty() && ConfirmationOptions.hasTerminal()) {
+                var pinned = pin.apply(preview);
                 warn(effects);
                 ConfirmationOptions.ask(command);
+                return Optional.of(pinned.apply(AlterMode.KEEP_RECORDS));
             }
             return Optional.of(change.apply(AlterMode.KEEP_RECORDS));
         }
@@ -78,8 +103,9 @@ public record ConfigChangeConfirmer<T>(
             command.err().println("dry run: nothing was changed");
             return Optional.empty();
         }
+        var pinned = pin.apply(preview);
         ConfirmationOptions.prompt(command);
-        return Optional.of(change.apply(AlterMode.ALLOW_DELETION));
+        return Optional.of(pinned.apply(AlterMode.ALLOW_DELETION));
     }
 
     private void warn(List<String> effects) {

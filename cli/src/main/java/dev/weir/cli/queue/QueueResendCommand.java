@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.queue;
 
+import dev.weir.api.v1.CountDeadLettersResponse;
 import dev.weir.api.v1.ResendDeadLettersResponse;
 import dev.weir.cli.command.ConfirmationOptions;
 import dev.weir.cli.output.JsonBuilder;
@@ -8,6 +9,8 @@ import dev.weir.cli.output.ProgressLine;
 import dev.weir.client.ClientException;
 import dev.weir.client.WeirClient;
 import dev.weir.common.text.DisplayText;
+
+import org.jspecify.annotations.Nullable;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -19,9 +22,15 @@ import picocli.CommandLine.Option;
         description = {
             "Appends a share group's dead letters to their source partitions again.",
             "Every group that reads those partitions receives the records again.",
-            "Continues after the dead letters that were already resent."
+            "Each dead letter is resent once, also if the command is repeated or runs twice at"
+                    + " once."
         },
-        footer = {"", "Examples:", "  weir queue resend shipping --yes"})
+        footer = {
+            "",
+            "Examples:",
+            "  weir queue resend shipping --dry-run",
+            "  weir queue resend shipping --yes"
+        })
 final class QueueResendCommand extends AbstractQueueCommand {
     private static final int RECORDS_PER_CALL = 500;
 
@@ -35,12 +44,28 @@ final class QueueResendCommand extends AbstractQueueCommand {
                             + " refused by their topic. Later runs do not return to them.")
     private boolean skipsInvalid;
 
+    @Option(
+            names = "--dry-run",
+            description = "Count the dead letters that remain, and send nothing.")
+    private boolean isDryRun;
+
+    /// What the user has confirmed; null if the command has not asked.
+    private @Nullable CountDeadLettersResponse counted;
+
     private long resent;
     private long skipped;
 
     @Override
     protected void run(WeirClient client) {
+        if (isDryRun) {
+            preview(client.admin().shareGroups().countDeadLetters(group()));
+            return;
+        }
         if (!isConfirmed) {
+            if (ConfirmationOptions.hasTerminal()) {
+                counted = client.admin().shareGroups().countDeadLetters(group());
+                err().println(describe(counted));
+            }
             err().println("Every group that reads the source topics receives the records again.");
             ConfirmationOptions.prompt(this, "this would resend records");
         }
@@ -66,6 +91,30 @@ final class QueueResendCommand extends AbstractQueueCommand {
         }
     }
 
+    private void preview(CountDeadLettersResponse found) {
+        var remaining = found.getRemaining();
+        out().println(
+                        isJsonOutput()
+                                ? JsonBuilder.object()
+                                        .put("dryRun", true)
+                                        .put("topic", found.getTopic())
+                                        .put(
+                                                "remaining",
+                                                remaining.hasExact() ? remaining.getExact() : null)
+                                        .put("nextOffsets", found.getNextOffsetsList())
+                                : describe(found));
+        err().println("dry run: nothing was sent");
+    }
+
+    private static String describe(CountDeadLettersResponse found) {
+        var remaining = found.getRemaining();
+        return "%s has %s%,d dead letter(s) of this group to resend."
+                .formatted(
+                        found.getTopic(),
+                        remaining.hasExact() ? "" : "at least ",
+                        remaining.getExact() + remaining.getAtLeast());
+    }
+
     private void resendAll(WeirClient client) {
         var groups = client.admin().shareGroups();
         var progress = new ProgressLine(err());
@@ -73,8 +122,13 @@ final class QueueResendCommand extends AbstractQueueCommand {
         try {
             while (!last.getDone()) {
                 last =
-                        groups.resendDeadLetters(
-                                group(), RECORDS_PER_CALL, last.getEndOffsetsList(), skipsInvalid);
+                        counted != null
+                                ? groups.resendDeadLetters(group(), counted, skipsInvalid)
+                                : groups.resendDeadLetters(
+                                        group(),
+                                        RECORDS_PER_CALL,
+                                        last.getEndOffsetsList(),
+                                        skipsInvalid);
                 resent += last.getResent();
                 skipped += last.getSkipped();
                 progress.update(() -> "resent " + DisplayText.records(resent));

@@ -95,7 +95,10 @@ final class DeleteRecordsCommand extends ClientCommand {
     }
 
     /// A completed or previewed deletion, with the first offset that remains.
-    private record Deletion(TopicPartition partition, long logStartOffset) {}
+    ///
+    /// @param records the number of offsets, which for a compacted topic may exceed the number of
+    ///   records; empty if an older node has not reported it
+    private record Deletion(TopicPartition partition, long logStartOffset, OptionalLong records) {}
 
     @Override
     protected String topicName() {
@@ -113,17 +116,15 @@ final class DeleteRecordsCommand extends ClientCommand {
         var admin = client.admin();
         var partitions = PartitionArgumentResolver.partitions(client, topic, partition);
         var logs = new HashMap<Integer, PartitionDescription>();
-        admin.describeTopic(topic)
-                .getTopic()
-                .getPartitionsList()
-                .forEach(log -> logs.put(log.getPartition(), log));
+        var shown = admin.describeTopic(topic).getTopic();
+        shown.getPartitionsList().forEach(log -> logs.put(log.getPartition(), log));
         if (options.isDryRun()) {
-            report(preview(client, partitions, position, logs), logs);
+            report(preview(client, partitions, position, logs));
             err().println("dry run: nothing was deleted");
             return;
         }
-        var positions = new LinkedHashMap<TopicPartition, StartPosition>();
-        partitions.forEach(each -> positions.put(each, position));
+        var positions = new LinkedHashMap<Integer, StartPosition>();
+        partitions.forEach(each -> positions.put(each.partition(), position));
         if (options.mustAsk()) {
             var confirmed = confirm(client, partitions, position, logs);
             if (!(position instanceof StartPosition.AtOffset(var offset) && offset >= 0)) {
@@ -131,10 +132,11 @@ final class DeleteRecordsCommand extends ClientCommand {
                 confirmed.forEach(
                         each ->
                                 positions.put(
-                                        each.partition(), StartPosition.at(each.logStartOffset())));
+                                        each.partition().partition(),
+                                        StartPosition.at(each.logStartOffset())));
             }
         }
-        var results = admin.deleteRecords(positions).getPartitionsList();
+        var results = admin.deleteRecords(shown, positions).getPartitionsList();
         var deleted =
                 results.stream()
                         .filter(result -> AdminResults.failure(result) == null)
@@ -142,9 +144,13 @@ final class DeleteRecordsCommand extends ClientCommand {
                                 result ->
                                         new Deletion(
                                                 AdminResults.topicPartition(result),
-                                                result.getLogStartOffset()))
+                                                result.getLogStartOffset(),
+                                                result.hasDeletedRecords()
+                                                        ? OptionalLong.of(
+                                                                result.getDeletedRecords())
+                                                        : OptionalLong.empty()))
                         .toList();
-        report(deleted, logs);
+        report(deleted);
         results.stream()
                 .map(AdminResults::failure)
                 .filter(Objects::nonNull)
@@ -179,7 +185,7 @@ final class DeleteRecordsCommand extends ClientCommand {
                                 })
                         .toList();
         var planned = preview(client, available, position, logs);
-        table(planned, logs, "RECORDS TO DELETE").print(err());
+        table(planned, "RECORDS TO DELETE").print(err());
         if (available.size() < partitions.size()) {
             err().printf(
                             "%d partition(s) have no responding leader; any of their records may be"
@@ -213,18 +219,17 @@ final class DeleteRecordsCommand extends ClientCommand {
                                             case StartPosition.AtOffset(var at) -> at;
                                             default -> reader.offsetFor(each, position);
                                         };
-                                return new Deletion(each, Math.clamp(offset, start, end));
+                                long newStart = Math.clamp(offset, start, end);
+                                return new Deletion(
+                                        each, newStart, OptionalLong.of(newStart - start));
                             })
                     .toList();
         }
     }
 
-    /// Prints the results.
-    ///
-    /// @param logs the state of the partitions before the deletion
-    private void report(List<Deletion> deleted, Map<Integer, PartitionDescription> logs) {
+    private void report(List<Deletion> deleted) {
         if (isJsonOutput()) {
-            var each = deleted.stream().map(result -> json(result, records(result, logs))).toList();
+            var each = deleted.stream().map(DeleteRecordsCommand::json).toList();
             out().println(
                             JsonBuilder.object()
                                     .put("topic", topic)
@@ -232,31 +237,22 @@ final class DeleteRecordsCommand extends ClientCommand {
                                     .put("partitions", each));
             return;
         }
-        table(deleted, logs, "RECORDS DELETED").print(out());
+        table(deleted, "RECORDS DELETED").print(out());
     }
 
-    private static TextTable table(
-            List<Deletion> deleted, Map<Integer, PartitionDescription> logs, String countTitle) {
+    private static TextTable table(List<Deletion> deleted, String countTitle) {
         var table = new TextTable("PARTITION", "LOG START", countTitle);
         deleted.forEach(
                 result ->
                         table.add(
                                 result.partition().partition(),
                                 result.logStartOffset(),
-                                records(result, logs)));
+                                result.records()));
         return table;
     }
 
-    /// Returns the number of offsets deleted, which for a compacted topic may exceed the number of
-    /// records. Empty if the leader did not report the previous log start offset.
-    private static OptionalLong records(Deletion deleted, Map<Integer, PartitionDescription> logs) {
-        var log = logs.get(deleted.partition().partition());
-        return log == null || !log.hasLogStartOffset()
-                ? OptionalLong.empty()
-                : OptionalLong.of(Math.max(0, deleted.logStartOffset() - log.getLogStartOffset()));
-    }
-
-    private static JsonBuilder json(Deletion deleted, OptionalLong records) {
+    private static JsonBuilder json(Deletion deleted) {
+        var records = deleted.records();
         return JsonBuilder.object()
                 .put("partition", deleted.partition().partition())
                 .put("logStartOffset", deleted.logStartOffset())

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.topic;
 
+import dev.weir.api.v1.DeleteTopicResponse;
 import dev.weir.api.v1.TopicDescription;
 import dev.weir.cli.command.ClientCommand;
 import dev.weir.cli.command.ConfirmationOptions;
@@ -87,15 +88,17 @@ final class DeleteTopicCommand extends ClientCommand {
         var admin = client.admin();
         try {
             if (options.isDryRun()) {
-                preview(contents(admin));
+                preview(Contents.of(admin.describeTopic(topic).getTopic()));
                 return;
             }
-            if (options.mustAsk()) {
-                err().println(effect(contents(admin)));
-                ConfirmationOptions.ask(this);
-            }
-            admin.deleteTopic(topic);
+            var deleted = options.mustAsk() ? deleteIfConfirmed(admin) : admin.deleteTopic(topic);
             report(/* isDeleted= */ true);
+            for (int nodeId : deleted.getUnavailableNodesList()) {
+                err().printf(
+                                "node %d is down, and keeps the topic's files until 24 hours after"
+                                        + " it returns%n",
+                                nodeId);
+            }
         } catch (ClientException.Rejected e) {
             if (!ifExists || !e.reason().equals(ErrorReasons.UNKNOWN_TOPIC_OR_PARTITION)) {
                 throw e;
@@ -104,8 +107,11 @@ final class DeleteTopicCommand extends ClientCommand {
         }
     }
 
-    private Contents contents(Admin admin) {
-        return Contents.of(admin.describeTopic(topic).getTopic());
+    private DeleteTopicResponse deleteIfConfirmed(Admin admin) {
+        var shown = admin.describeTopic(topic).getTopic();
+        err().println(effect(Contents.of(shown)));
+        ConfirmationOptions.ask(this);
+        return admin.deleteTopic(shown);
     }
 
     private String effect(Contents contents) {

@@ -10,6 +10,7 @@ import dev.weir.api.v1.AclOperation;
 import dev.weir.api.v1.AclPatternType;
 import dev.weir.api.v1.AclPermission;
 import dev.weir.api.v1.AclResourceType;
+import dev.weir.api.v1.AlterQuotasRequest;
 import dev.weir.api.v1.EntityQuotas;
 import dev.weir.api.v1.ListAclsRequest;
 import dev.weir.api.v1.ListAclsResponse;
@@ -24,6 +25,7 @@ import dev.weir.api.v1.WatchMetadataRequest;
 import dev.weir.api.v1.WhoAmIResponse;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
+import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.client.ClientException;
 import dev.weir.client.SecurityAdmin;
 import dev.weir.client.WeirClient;
@@ -236,6 +238,33 @@ class SecurityApiTest {
         assertThat(deletion.getDeletedCount()).isEqualTo(7_001);
         assertThat(deletion.getAclsCount()).isEqualTo(1_000);
         assertThat(security.listAcls(of("many"))).isEmpty();
+    }
+
+    @Test
+    void listsTheAclsThatApplyToOneUser() {
+        var own = acl("al", "applying", "*");
+        var common = acl("*", "applying", "*");
+        security.createAcls(List.of(own, common, acl("alice", "applying", "*")));
+        var request = ListAclsRequest.newBuilder().setUser("al");
+        request.getFilterBuilder().setResourceName("applying");
+
+        var response =
+                SecurityServiceGrpc.newBlockingStub(node.channel()).listAcls(request.build());
+
+        assertThat(response.getAclsList()).containsExactlyInAnyOrder(own, common);
+    }
+
+    @Test
+    void refusesToChangeAQuotaThatIsNotTheExpectedOne() {
+        var request = AlterQuotasRequest.newBuilder();
+        var change = request.addChangesBuilder().putSet("producer_byte_rate", 2_000);
+        change.getEntityBuilder().setUserName("stale");
+        change.addExpectedBuilder().setName("producer_byte_rate").setValue(1_000);
+        var stub = SecurityServiceGrpc.newBlockingStub(node.channel());
+
+        assertThat(TestApiClient.rejection(() -> stub.alterQuotas(request.build())).reason())
+                .isEqualTo(ErrorReason.PRECONDITION_FAILED);
+        assertThat(history("user stale")).isEmpty();
     }
 
     @Test

@@ -324,6 +324,10 @@ class ConsoleServerTest {
         assertThat(post("resend", step.formatted("\"untilMs\":1")).body())
                 .contains("\"matched\":0");
         assertThat(post("resend", step.formatted("\"until\":1")).body()).contains("unknown field");
+        assertThat(
+                        post("resend", step.formatted("\"topicId\":\"AAAAAAAAAAAAAAAAAAAAAQ==\""))
+                                .body())
+                .contains("UNKNOWN_TOPIC_ID");
         assertThat(post("resend", step.formatted("\"filter\":\"a\"")).body())
                 .contains("mode must be");
     }

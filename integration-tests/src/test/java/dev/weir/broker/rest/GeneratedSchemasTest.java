@@ -217,6 +217,19 @@ class GeneratedSchemasTest {
         client.register("generated-hidden", schema("AVRO", micros)).assertError(409, "version 2");
     }
 
+    @Test
+    void checkListsTheConflictsWithEveryVersionOnce() throws IOException {
+        client.call("PUT /config/generated-all", "{'compatibility':'NONE'}").ok();
+        for (var type : List.of("'boolean'", "'string'", "{'type':'string','note':'a'}")) {
+            client.register("generated-all", schema("AVRO", row(type))).ok();
+        }
+        client.call("PUT /config/generated-all", "{'compatibility':'BACKWARD_TRANSITIVE'}").ok();
+
+        assertThat(checkOverRest("generated-all", row("'int'")))
+                .contains("version 3", "version 1")
+                .doesNotContain("version 2");
+    }
+
     private String checkOverRest(String subject, String avro) throws IOException {
         return client.call(
                         "POST /compatibility/subjects/" + subject + "/versions",

@@ -4,6 +4,7 @@ package dev.weir.metadata.config;
 import dev.weir.common.config.ConfigKey;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.config.ConfigScope;
+import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ConfigsImage;
 
 /// Reads the settings for leader draining and preferred leader rebalancing from the cluster
@@ -11,6 +12,17 @@ import dev.weir.metadata.image.ConfigsImage;
 public final class LeaderBalanceConfig {
 
     private LeaderBalanceConfig() {}
+
+    /// Returns whether leadership may be moved to a node: it is registered, and is not drained,
+    /// leaving or shutting down.
+    public static boolean acceptsLeadership(ClusterImage image, int nodeId) {
+        return !isDrained(image.configs(), nodeId)
+                && !image.brokers().membership(nodeId).isLeaving()
+                && image.brokers()
+                        .broker(nodeId)
+                        .filter(broker -> !broker.isShuttingDown())
+                        .isPresent();
+    }
 
     /// Returns whether `leader.drain` is set for the node, so that leadership is moved off it.
     public static boolean isDrained(ConfigsImage configs, int nodeId) {

@@ -23,9 +23,9 @@ import java.util.SequencedSet;
 /// A store may list any number of objects that it cannot serve, and no search finds those. All
 /// damage therefore counts as known once a search has left eight reports unconfirmed.
 ///
-/// A new leader needs its own search, because restored metadata can point to an old manifest
-/// (ADR 0066). That manifest may list objects that have since been deleted, so the local log may
-/// hold the only copy of their records.
+/// A new leader needs its own search, because restored metadata can point to an old manifest (ADR
+/// 0066). That manifest may list objects that have since been deleted, so the local log may hold
+/// the only copy of their records.
 final class MissingObjects {
 
     private static final long DEFERRAL_MS = 10 * 60_000;

@@ -184,7 +184,9 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
                 caller -> adminServices.topics().delete(TopicRefs.key(request.getTopic()), caller),
                 deleted ->
                         DeleteTopicResponse.newBuilder()
-                                .setTopicId(TopicRefs.bytes(deleted.result().topicId()))
+                                .setTopicId(TopicRefs.bytes(deleted.topicId()))
+                                .setPartitions(deleted.partitions())
+                                .addAllUnavailableNodes(deleted.unavailableNodes())
                                 .setMetadataOffset(deleted.metadataOffset())
                                 .build());
     }
@@ -202,7 +204,8 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
                         optionalValue(request.getPartitions()),
                         changes(request.getSetConfigsMap(), request.getRemoveConfigsList()),
                         request.getValidateOnly(),
-                        assignment(request.getReplicaAssignmentList()));
+                        assignment(request.getReplicaAssignmentList()),
+                        ConfigMessages.expected(request.getExpectedConfigsList()));
         return deletions
                 .alterTopic(
                         TopicRefs.key(request.getTopic()),
@@ -282,8 +285,8 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
                         .setTopic(outcome.topic())
                         .setPartition(outcome.partition());
         switch (outcome) {
-            case DeleteRecordsOutcome.Deleted(_, _, long logStartOffset) ->
-                    deleted.setLogStartOffset(logStartOffset);
+            case DeleteRecordsOutcome.Deleted(_, _, long logStartOffset, long records) ->
+                    deleted.setLogStartOffset(logStartOffset).setDeletedRecords(records);
             case DeleteRecordsOutcome.Rejected(_, _, var error) -> {
                 calls.resources().meters(caller).rejected("admin", error.reason().name());
                 deleted.setError(ApiErrorMapper.toStatus(error));
@@ -360,6 +363,7 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
                 .alterConfigs(
                         scope(request.getScope()),
                         changes(request.getSetMap(), request.getRemoveList()),
+                        ConfigMessages.expected(request.getExpectedList()),
                         request.getValidateOnly(),
                         request.getAllowDeletion(),
                         caller)

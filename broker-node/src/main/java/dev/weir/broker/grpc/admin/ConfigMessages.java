@@ -3,6 +3,7 @@ package dev.weir.broker.grpc.admin;
 
 import dev.weir.api.v1.ConfigEntry;
 import dev.weir.api.v1.ConfigSource;
+import dev.weir.api.v1.ExpectedConfig;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
@@ -15,6 +16,8 @@ import dev.weir.metadata.config.ConfigResolver;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
 import java.util.TreeMap;
 
 /// Converts configuration values to and from their form in the gRPC API.
@@ -77,5 +80,16 @@ final class ConfigMessages {
             case FILE -> ConfigSource.CONFIG_SOURCE_FILE;
             case DEFAULT -> ConfigSource.CONFIG_SOURCE_DEFAULT;
         };
+    }
+
+    /// Converts the preconditions of a change. An empty value stands for no override.
+    static SortedMap<String, Optional<String>> expected(List<ExpectedConfig> messages) {
+        var expected = new TreeMap<String, Optional<String>>();
+        for (var each : messages) {
+            expected.put(
+                    each.getName(),
+                    each.hasValue() ? Optional.of(each.getValue()) : Optional.empty());
+        }
+        return expected;
     }
 }

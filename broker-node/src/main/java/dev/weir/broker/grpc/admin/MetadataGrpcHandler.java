@@ -65,6 +65,7 @@ public final class MetadataGrpcHandler extends MetadataServiceGrpc.MetadataServi
                     "consume-until-end",
                     "group-heartbeats",
                     "idempotent-produce",
+                    "preconditions",
                     "replica-assignment",
                     "schema-registry",
                     "structured-records",

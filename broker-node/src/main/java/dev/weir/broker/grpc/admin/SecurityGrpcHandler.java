@@ -300,7 +300,11 @@ public final class SecurityGrpcHandler extends SecurityServiceGrpc.SecurityServi
         var after =
                 ListPage.keyOf(request.getPageToken(), AclBinding.parser())
                         .map(SecurityMessages::acl);
-        var remaining = acls.list(SecurityMessages.filter(request.getFilter()), after, caller);
+        var filter = SecurityMessages.filter(request.getFilter());
+        var remaining =
+                request.getUser().isEmpty()
+                        ? acls.list(filter, after, caller)
+                        : acls.listFor(request.getUser(), filter, after, caller);
         var page =
                 ListPage.of(
                         remaining.map(SecurityMessages::binding),

@@ -180,7 +180,13 @@ final class SecurityMessages {
                                 "remove", "must not contain " + key + ", which is also set"));
             }
         }
-        return new QuotaChange(entity(message.getEntity()), values);
+        var expected = new TreeMap<QuotaKey, Optional<Double>>();
+        for (var each : message.getExpectedList()) {
+            expected.put(
+                    quotaKey(each.getName()),
+                    each.hasValue() ? Optional.of(each.getValue()) : Optional.empty());
+        }
+        return new QuotaChange(entity(message.getEntity()), values, expected);
     }
 
     private static QuotaKey quotaKey(String name) {

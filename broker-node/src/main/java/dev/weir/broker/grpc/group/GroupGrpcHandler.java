@@ -86,8 +86,18 @@ public final class GroupGrpcHandler extends GroupServiceGrpc.GroupServiceImplBas
         var offsets = GroupMembershipMessages.offsets(request.getOffsetsList());
         var removed = request.getRemovedList().stream().map(GroupGrpcHandler::partition).toList();
         return groups.offsets()
-                .alter(request.getGroup(), offsets, removed, request.getIsReset(), caller)
-                .thenApply(_ -> CommitOffsetsResponse.getDefaultInstance());
+                .alter(
+                        request.getGroup(),
+                        offsets,
+                        removed,
+                        request.getIsReset(),
+                        GroupOffsetMessages.expected(request),
+                        caller)
+                .thenApply(
+                        changes ->
+                                CommitOffsetsResponse.newBuilder()
+                                        .addAllChanges(GroupOffsetMessages.encodeChanges(changes))
+                                        .build());
     }
 
     @Override

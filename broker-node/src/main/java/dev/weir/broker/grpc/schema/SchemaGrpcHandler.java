@@ -35,6 +35,7 @@ import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.service.schema.model.SchemaService;
 import dev.weir.broker.service.schema.model.SchemaVersion;
 import dev.weir.broker.service.schema.wire.SchemaMessages;
+import dev.weir.schema.SchemaLimits;
 
 import io.grpc.stub.StreamObserver;
 
@@ -96,6 +97,8 @@ public final class SchemaGrpcHandler extends SchemaServiceGrpc.SchemaServiceImpl
                         CheckSchemaCompatibilityResponse.newBuilder()
                                 .addAllIncompatibilities(
                                         conflicts.stream().map(SchemaMessages::toProto).toList())
+                                .setTruncated(
+                                        conflicts.size() >= SchemaLimits.MAX_INCOMPATIBILITIES)
                                 .build());
     }
 

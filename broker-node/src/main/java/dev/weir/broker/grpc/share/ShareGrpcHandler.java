@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc.share;
 
+import dev.weir.api.v1.CountDeadLettersRequest;
+import dev.weir.api.v1.CountDeadLettersResponse;
 import dev.weir.api.v1.DeleteShareOffsetsRequest;
 import dev.weir.api.v1.DeleteShareOffsetsResponse;
 import dev.weir.api.v1.DescribeShareGroupRequest;
@@ -18,8 +20,11 @@ import dev.weir.api.v1.ResendDeadLettersResponse;
 import dev.weir.api.v1.ResetShareOffsetsRequest;
 import dev.weir.api.v1.ResetShareOffsetsResponse;
 import dev.weir.api.v1.ShareGroupServiceGrpc;
+import dev.weir.broker.foundation.net.TopicRefs;
 import dev.weir.broker.grpc.CallerInterceptor;
 import dev.weir.broker.grpc.UnaryCallExecutor;
+import dev.weir.broker.operations.diagnostics.status.core.Measurement;
+import dev.weir.broker.operations.diagnostics.status.wire.MeasurementCodec;
 import dev.weir.broker.service.share.model.DeadLetterService;
 import dev.weir.broker.service.share.model.ShareAdminService;
 import dev.weir.broker.service.share.model.ShareServices;
@@ -94,10 +99,7 @@ public final class ShareGrpcHandler extends ShareGroupServiceGrpc.ShareGroupServ
                                 request.getGroup(),
                                 ShareAdminMessages.decodeOffsets(request),
                                 caller),
-                errors ->
-                        ResetShareOffsetsResponse.newBuilder()
-                                .addAllFailures(ShareAdminMessages.encodeFailures(errors))
-                                .build());
+                ShareAdminMessages::encodeReset);
     }
 
     @Override
@@ -130,6 +132,25 @@ public final class ShareGrpcHandler extends ShareGroupServiceGrpc.ShareGroupServ
     }
 
     @Override
+    public void countDeadLetters(
+            CountDeadLettersRequest request,
+            StreamObserver<CountDeadLettersResponse> responseObserver) {
+        calls.execute(
+                responseObserver,
+                caller -> deadLetters.count(request.getGroup(), caller),
+                found ->
+                        CountDeadLettersResponse.newBuilder()
+                                .setTopic(found.topic())
+                                .setTopicId(TopicRefs.bytes(found.topicId()))
+                                .setRemaining(
+                                        MeasurementCodec.write(
+                                                new Measurement(found.letters(), found.isExact())))
+                                .addAllNextOffsets(found.nextOffsets())
+                                .addAllEndOffsets(found.endOffsets())
+                                .build());
+    }
+
+    @Override
     public void resendDeadLetters(
             ResendDeadLettersRequest request,
             StreamObserver<ResendDeadLettersResponse> responseObserver) {
@@ -138,6 +159,7 @@ public final class ShareGrpcHandler extends ShareGroupServiceGrpc.ShareGroupServ
                 caller ->
                         deadLetters.resend(
                                 request.getGroup(),
+                                ShareAdminMessages.decodeTopicId(request.getTopicId()),
                                 request.getMaxRecords(),
                                 request.getEndOffsetsList(),
                                 request.getSkipInvalid(),

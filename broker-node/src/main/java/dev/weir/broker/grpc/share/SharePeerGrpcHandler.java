@@ -99,7 +99,7 @@ public record SharePeerGrpcHandler(
                 caller ->
                         router.submitForwarded(
                                 request.getGroup(), ShareEventMessages.decode(request), caller),
-                _ -> SaveResendOffsetResponse.newBuilder().setStoresLeaderEpoch(true).build());
+                ShareEventMessages::encodeSaved);
     }
 
     @Override

@@ -47,6 +47,7 @@ final class ClusterStatusMessages {
                         .setController(node.isController())
                         .setVoter(node.isVoter())
                         .setDrained(node.isDrained())
+                        .setMovableLeaderships(node.movableLeaderships())
                         .setLeaderships(node.leaderships())
                         .setReplicas(node.replicas())
                         .setSafeToStop(node.stopAdvice().safeToStop())
@@ -140,7 +141,8 @@ final class ClusterStatusMessages {
                         .setMeasuredLagMs(MeasurementCodec.write(lag.measuredLagMs()))
                         .setShare(lag.share().isPresent())
                         .addAllShareProblemCodes(lag.shareProblemCodes())
-                        .setFallingBehind(row.trend().isFallingBehind());
+                        .setFallingBehind(row.trend().isFallingBehind())
+                        .setLagging(lag.isLagging());
         lag.lastCommitMs().ifPresent(message::setLastCommitMs);
         for (var sample : row.trend().samples()) {
             message.addTrend(sample.lag())

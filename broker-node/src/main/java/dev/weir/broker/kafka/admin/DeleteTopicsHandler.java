@@ -71,8 +71,8 @@ record DeleteTopicsHandler(TopicAdminService topics)
                 .thenApply(
                         deleted ->
                                 new DeletableTopicResult()
-                                        .setName(deleted.result().name())
-                                        .setTopicId(KafkaUuids.toKafka(deleted.result().topicId()))
+                                        .setName(deleted.name())
+                                        .setTopicId(KafkaUuids.toKafka(deleted.topicId()))
                                         .setErrorMessage(null));
     }
 

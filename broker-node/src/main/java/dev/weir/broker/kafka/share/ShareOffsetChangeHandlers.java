@@ -39,7 +39,12 @@ record ShareOffsetChangeHandlers(ShareAdminService admin, MetadataReadService me
         }
         var _ =
                 admin.resetOffsets(request.groupId(), offsets, call.caller())
-                        .thenApply(errors -> altered(request, errors, metadata.view(call.caller())))
+                        .thenApply(
+                                result ->
+                                        altered(
+                                                request,
+                                                result.errors(),
+                                                metadata.view(call.caller())))
                         .exceptionally(ShareOffsetChangeHandlers::notAltered)
                         .thenAccept(call::respond);
     }

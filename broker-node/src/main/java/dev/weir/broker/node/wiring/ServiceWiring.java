@@ -51,7 +51,7 @@ public final class ServiceWiring implements AutoCloseable {
         var fetch = FetchWiring.wire(context, schemas);
         catalog = CatalogWiring.wire(context);
         var groups = GroupWiring.wire(context, produce.service(), transactions.service(), schemas);
-        var shareWiring = new ShareWiring(context, groups, fetch, produce.service(), schemas);
+        var shareWiring = new ShareWiring(context, groups, fetch, produce, schemas);
         shares = shareWiring.services();
         var status = ClusterStatusWiring.wire(context, groups.router(), shareWiring);
         auditTopic = AuditWiring.wire(context, produce.service(), fetch);

@@ -9,7 +9,6 @@ import dev.weir.broker.operations.diagnostics.status.ShareGroupMonitor;
 import dev.weir.broker.operations.diagnostics.status.ShareGroupReporter;
 import dev.weir.broker.service.fetch.FetchService;
 import dev.weir.broker.service.group.GroupService;
-import dev.weir.broker.service.produce.ProduceService;
 import dev.weir.broker.service.schema.decode.SchemaDecoders;
 import dev.weir.broker.service.share.DefaultShareAdminService;
 import dev.weir.broker.service.share.DefaultShareService;
@@ -49,7 +48,7 @@ final class ShareWiring {
             WiringContext context,
             GroupService groups,
             FetchService fetch,
-            ProduceService produce,
+            ProduceWiring produce,
             SchemaWiring schemas) {
         dependencies = context.dependencies;
         var memory = dependencies.node().budgets().subscriptions();
@@ -85,7 +84,8 @@ final class ShareWiring {
                         dependencies.access(),
                         fetch,
                         logs,
-                        produce,
+                        produce.service(),
+                        produce.producerIds(),
                         context.resources,
                         router,
                         admin,

@@ -40,6 +40,8 @@ import dev.weir.api.v1.ReadQuarantineResponse;
 import dev.weir.api.v1.ReadRequest;
 import dev.weir.api.v1.ReadResponse;
 import dev.weir.api.v1.Receipt;
+import dev.weir.api.v1.ResetShareOffsetsRequest;
+import dev.weir.api.v1.ResetShareOffsetsResponse;
 import dev.weir.api.v1.SearchRequest;
 import dev.weir.api.v1.SearchResponse;
 import dev.weir.api.v1.StartPosition;
@@ -67,9 +69,13 @@ import dev.weir.broker.service.fetch.wire.ReadCodec;
 import dev.weir.broker.service.fetch.wire.SearchCodec;
 import dev.weir.broker.service.group.core.GroupEffect;
 import dev.weir.broker.service.group.model.MemberStream;
+import dev.weir.broker.service.group.model.OffsetAlteration;
 import dev.weir.broker.service.group.wire.GroupDescriptionMessages;
 import dev.weir.broker.service.group.wire.GroupMembershipMessages;
+import dev.weir.broker.service.group.wire.GroupOffsetMessages;
 import dev.weir.broker.service.group.wire.RemoteGroupClient;
+import dev.weir.broker.service.share.wire.RemoteShareAdmin;
+import dev.weir.broker.service.share.wire.ShareAdminMessages;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.fetch.IsolationLevel;
 import dev.weir.replica.core.fetch.OffsetQuery;
@@ -98,6 +104,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -133,6 +141,23 @@ class ForwardedMessagesTest {
     @ValueSource(booleans = {true, false})
     void responsesKeepEveryField(boolean withOptionalFields) {
         setsOptionalFields = withOptionalFields;
+        response(
+                fill(CommitOffsetsResponse.newBuilder()),
+                () ->
+                        groups.alterOffsets(
+                                1,
+                                CALLER,
+                                "g",
+                                new OffsetAlteration(
+                                        new TreeMap<>(), new TreeSet<>(), true, Map.of())),
+                changes ->
+                        CommitOffsetsResponse.newBuilder()
+                                .addAllChanges(GroupOffsetMessages.encodeChanges(changes))
+                                .build());
+        response(
+                fill(ResetShareOffsetsResponse.newBuilder()),
+                () -> new RemoteShareAdmin(peers).resetOffsets(1, "g", List.of(), CALLER),
+                ShareAdminMessages::encodeReset);
         var target = target(0);
         var read = ReadCodec.query(fill(ReadRequest.newBuilder()).build());
         var search = SearchCodec.query(SearchRequest.getDefaultInstance());
@@ -366,6 +391,7 @@ class ForwardedMessagesTest {
         var commit = fill(CommitOffsetsRequest.newBuilder());
         commit.getOffsetsBuilder(0).setPartition(ID.partition());
         commit.getRemovedBuilder(0).setPartition(ID.partition());
+        commit.getExpectedBuilder(0).setPartition(ID.partition());
         var offset = GroupMembershipMessages.offsets(commit.getOffsetsList()).getFirst().offset();
         request(
                 commit.build(),
@@ -375,9 +401,25 @@ class ForwardedMessagesTest {
                                         1,
                                         CALLER,
                                         it.getGroup(),
-                                        Map.of(ID, offset),
-                                        Set.of(ID),
-                                        it.getIsReset())));
+                                        new OffsetAlteration(
+                                                new TreeMap<>(Map.of(ID, offset)),
+                                                new TreeSet<>(Set.of(ID)),
+                                                it.getIsReset(),
+                                                Map.of(
+                                                        ID,
+                                                        GroupOffsetMessages.expected(it)
+                                                                .getFirst()
+                                                                .offset())))));
+        request(
+                fill(ResetShareOffsetsRequest.newBuilder()).build(),
+                it ->
+                        ignore(
+                                new RemoteShareAdmin(peers)
+                                        .resetOffsets(
+                                                1,
+                                                it.getGroup(),
+                                                ShareAdminMessages.decodeOffsets(it),
+                                                CALLER)));
     }
 
     @Test
@@ -408,7 +450,6 @@ class ForwardedMessagesTest {
                         Map.entry(DescribeGroupRequest.getDescriptor(), 1),
                         Map.entry(DeleteGroupRequest.getDescriptor(), 1),
                         Map.entry(DeleteGroupResponse.getDescriptor(), 0),
-                        Map.entry(CommitOffsetsResponse.getDescriptor(), 0),
                         Map.entry(ListGroupsRequest.getDescriptor(), 0))
                 .forEach(
                         (type, count) ->

@@ -75,6 +75,7 @@ public final class ControllerErrors {
             case QUORUM_AT_RISK -> of(ErrorReason.QUORUM_AT_RISK, rejection);
             case VOTER_NOT_READY -> of(ErrorReason.VOTER_NOT_READY, rejection);
             case VOTER_CHANGE_IN_PROGRESS -> of(ErrorReason.VOTER_CHANGE_IN_PROGRESS, rejection);
+            case PRECONDITION_FAILED -> of(ErrorReason.PRECONDITION_FAILED, rejection);
             case USER_EXISTS -> of(ErrorReason.USER_EXISTS, rejection);
             case UNKNOWN_USER -> of(ErrorReason.UNKNOWN_USER, rejection);
             case INVALID_SECURITY_CHANGE,

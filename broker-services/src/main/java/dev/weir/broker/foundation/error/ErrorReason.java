@@ -115,6 +115,11 @@ public enum ErrorReason {
             "The configuration change would delete stored records, or a partition leader could not"
                     + " report whether it would. Nothing was changed.",
             "Review it with `validate_only`, and then set `allow_deletion`."),
+    PRECONDITION_FAILED(
+            Retry.NO,
+            "An offset or a setting is no longer the one that the request expects. Nothing was"
+                    + " changed.",
+            "Read the current state, and decide again."),
     NODE_UNREACHABLE(
             Retry.NO,
             "The request operates on the files of one node, which did not respond or failed to"

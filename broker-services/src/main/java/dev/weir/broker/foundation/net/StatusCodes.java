@@ -51,6 +51,7 @@ public final class StatusCodes {
                     OFFSET_MISMATCH,
                     POLICY_VIOLATION,
                     DELETION_NOT_CONFIRMED,
+                    PRECONDITION_FAILED,
                     NODE_UNREACHABLE,
                     NOT_LEADER,
                     FENCED_LEADER_EPOCH,

@@ -26,6 +26,7 @@ import dev.weir.metadata.controller.core.CommandResult.Done;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.image.ClusterImage;
 
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -109,9 +110,11 @@ public final class ConfigAdminService {
     ///
     /// @param values the new values by key; an empty value removes the resource's override
     /// @param validateOnly whether to validate the change without applying it
+    /// @param expected see [ControllerCommand.AlterConfigs]
     public CompletionStage<CommittedCommandResult<Done>> alter(
             Scope scope,
             SortedMap<String, Optional<String>> values,
+            SortedMap<String, Optional<String>> expected,
             boolean validateOnly,
             RequestContext caller) {
         var resolved = resolveScope(scope, values.keySet(), caller);
@@ -126,7 +129,8 @@ public final class ConfigAdminService {
                 new ControllerCommand.AlterConfigs(
                         new ControllerCommand.ConfigTarget.OfScope(resolved),
                         changes,
-                        validateOnly);
+                        validateOnly,
+                        expected);
         if (resolved instanceof ConfigScope.Group group
                 && GroupConfigPolicy.addsGroup(image.configs(), group, changes)) {
             return groupShare.addGroup(
@@ -137,6 +141,15 @@ public final class ConfigAdminService {
                     .thenCompose(_ -> submitter.submit(command, Done.class, caller));
         }
         return submitter.submit(command, Done.class, caller);
+    }
+
+    /// Alters configuration values without a precondition.
+    public CompletionStage<CommittedCommandResult<Done>> alter(
+            Scope scope,
+            SortedMap<String, Optional<String>> values,
+            boolean validateOnly,
+            RequestContext caller) {
+        return alter(scope, values, Collections.emptySortedMap(), validateOnly, caller);
     }
 
     /// Validation comes first, and also waits until this node's image is current.

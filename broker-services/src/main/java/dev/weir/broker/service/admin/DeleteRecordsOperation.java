@@ -52,6 +52,9 @@ final class DeleteRecordsOperation {
     /// The offset and leader epoch up to which to delete, once the leader has responded.
     private DeletionBoundary toDelete = DeletionBoundary.NONE;
 
+    /// The first offset that this operation deletes, if it is below the end of [#toDelete].
+    private long firstOffset;
+
     /// The final outcome, or `null` while the operation is pending.
     private @Nullable DeleteRecordsOutcome outcome;
 
@@ -154,17 +157,22 @@ final class DeleteRecordsOperation {
             markRejected(
                     errors.outOfRange(end, response.logStartOffset(), response.highWatermark()));
         } else if (end <= response.logStartOffset()) {
+            toDelete = DeletionBoundary.NONE;
             markDeleted(response.logStartOffset());
         } else if (end > response.lastStableOffset()) {
             markRejected(errors(OptionalInt.empty()).beyondOpenTransaction(end, response));
         } else {
             toDelete = new DeletionBoundary(end, response.leaderEpoch());
+            firstOffset = response.logStartOffset();
         }
     }
 
     /// Waits until the leader's log start offset reflects the committed deletion, and then sets the
     /// outcome.
-    CompletionStage<Void> awaitLeader() {
+    ///
+    /// @param earlier what other requests had deleted when the controller accepted this one
+    CompletionStage<Void> awaitLeader(DeletionBoundary earlier) {
+        firstOffset = Math.max(firstOffset, earlier.endOffset());
         var done = new CompletableFuture<Void>();
         awaitLeader(done);
         return done;
@@ -215,7 +223,10 @@ final class DeleteRecordsOperation {
     private void markDeleted(long logStartOffset) {
         outcome =
                 new DeleteRecordsOutcome.Deleted(
-                        target.topic.name(), target.partition, logStartOffset);
+                        target.topic.name(),
+                        target.partition,
+                        logStartOffset,
+                        Math.max(0, toDelete.endOffset() - firstOffset));
     }
 
     private void markRejected(ApiError error) {

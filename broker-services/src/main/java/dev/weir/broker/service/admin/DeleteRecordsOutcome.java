@@ -13,7 +13,8 @@ public sealed interface DeleteRecordsOutcome {
     /// The records were deleted.
     ///
     /// @param logStartOffset the first remaining offset
-    record Deleted(String topic, int partition, long logStartOffset)
+    /// @param records the number of offsets that this request has deleted
+    record Deleted(String topic, int partition, long logStartOffset, long records)
             implements DeleteRecordsOutcome {}
 
     /// The request was rejected, and nothing was deleted.

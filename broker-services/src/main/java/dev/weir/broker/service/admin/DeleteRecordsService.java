@@ -142,11 +142,16 @@ public final class DeleteRecordsService {
                 .thenCompose(
                         committed -> {
                             var deleted = committed.result().partitions();
+                            var earlier = committed.result().earlier();
                             return runAll(
                                     operations.stream()
                                             .filter(operation -> deleted.contains(operation.id()))
                                             .toList(),
-                                    DeleteRecordsOperation::awaitLeader);
+                                    operation ->
+                                            operation.awaitLeader(
+                                                    earlier.getOrDefault(
+                                                            operation.id(),
+                                                            DeletionBoundary.NONE)));
                         });
     }
 

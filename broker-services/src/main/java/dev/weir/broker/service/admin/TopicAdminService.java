@@ -12,13 +12,14 @@ import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.foundation.security.RequestedTopic;
 import dev.weir.broker.service.admin.command.CommandSubmitter;
-import dev.weir.broker.service.admin.command.CommittedCommandResult;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.controller.core.CommandResult.TopicCreatedOrAltered;
 import dev.weir.metadata.controller.core.CommandResult.TopicRemoved;
 import dev.weir.metadata.controller.core.ControllerCommand;
+import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.TopicImage;
 
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -133,12 +134,39 @@ public final class TopicAdminService {
                         });
     }
 
-    public CompletionStage<CommittedCommandResult<TopicRemoved>> delete(
-            RequestedTopic key, RequestContext caller) {
+    /// The result of deleting a topic.
+    ///
+    /// @param unavailableNodes the fenced nodes that have a replica, whose files remain; ascending
+    public record TopicDeletion(
+            UUID topicId,
+            String name,
+            int partitions,
+            List<Integer> unavailableNodes,
+            long metadataOffset) {}
+
+    public CompletionStage<TopicDeletion> delete(RequestedTopic key, RequestContext caller) {
         var topic = access.resolveTopic(metadata.image(), key, caller, Operation.DELETE);
         quotas.admitMutation(topic.partitions().size(), rejectsOverQuota, caller);
-        return submitter.submit(
-                new ControllerCommand.DeleteTopic(byId(topic)), TopicRemoved.class, caller);
+        return submitter
+                .submit(new ControllerCommand.DeleteTopic(byId(topic)), TopicRemoved.class, caller)
+                .thenApply(
+                        committed ->
+                                new TopicDeletion(
+                                        topic.topicId(),
+                                        topic.name(),
+                                        topic.partitions().size(),
+                                        fencedReplicas(topic),
+                                        committed.metadataOffset()));
+    }
+
+    private List<Integer> fencedReplicas(TopicImage topic) {
+        var brokers = metadata.image().brokers();
+        return topic.partitions().stream()
+                .flatMap(partition -> partition.replicas().stream())
+                .distinct()
+                .filter(nodeId -> brokers.broker(nodeId).filter(BrokerState::isFenced).isPresent())
+                .sorted()
+                .toList();
     }
 
     /// A request to alter a topic.
@@ -148,11 +176,28 @@ public final class TopicAdminService {
     /// @param validateOnly whether to validate the request without applying it
     /// @param replicaAssignment the node ids of each added partition's replicas, or empty to let
     ///   the controller place them
+    /// @param expected see [ControllerCommand.AlterConfigs]
     public record AlterRequest(
             OptionalInt partitions,
             SortedMap<String, Optional<String>> configs,
             boolean validateOnly,
-            List<List<Integer>> replicaAssignment) {}
+            List<List<Integer>> replicaAssignment,
+            SortedMap<String, Optional<String>> expected) {
+
+        /// Creates a request without a precondition.
+        public AlterRequest(
+                OptionalInt partitions,
+                SortedMap<String, Optional<String>> configs,
+                boolean validateOnly,
+                List<List<Integer>> replicaAssignment) {
+            this(
+                    partitions,
+                    configs,
+                    validateOnly,
+                    replicaAssignment,
+                    Collections.emptySortedMap());
+        }
+    }
 
     /// The result of creating or altering a topic.
     ///
@@ -185,7 +230,8 @@ public final class TopicAdminService {
                         request.configs,
                         request.validateOnly,
                         request.replicaAssignment,
-                        caller.owner());
+                        caller.owner(),
+                        request.expected);
         return submitter
                 .submit(command, TopicCreatedOrAltered.class, caller)
                 .thenApply(

@@ -21,8 +21,11 @@ import dev.weir.broker.service.group.core.GroupEffect;
 import dev.weir.broker.service.group.core.GroupError;
 import dev.weir.broker.service.group.core.GroupEvent;
 import dev.weir.broker.service.group.core.GroupSnapshot;
+import dev.weir.broker.service.group.model.ExpectedOffset;
 import dev.weir.broker.service.group.model.FetchedOffset;
 import dev.weir.broker.service.group.model.GroupApiErrors;
+import dev.weir.broker.service.group.model.OffsetAlteration;
+import dev.weir.broker.service.group.model.OffsetChange;
 import dev.weir.broker.service.group.model.OffsetToSet;
 import dev.weir.broker.service.group.model.TransactionalOffsetCommit;
 import dev.weir.broker.service.group.wire.RemoteGroupClient;
@@ -40,7 +43,9 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -498,11 +503,15 @@ public final class GroupOffsetService {
     ///
     /// @param removed the partitions whose committed offsets are deleted
     /// @param isReset whether the client has declared the request a reset; see [GroupAuditor]
-    public CompletableFuture<?> alter(
+    /// @param expected the offsets that the caller has seen, for partitions of `requested`. The
+    ///   request fails with `PRECONDITION_FAILED` if the group has moved to another one
+    /// @return the changes of a reset; otherwise empty
+    public CompletableFuture<List<OffsetChange>> alter(
             String group,
             List<OffsetToSet> requested,
             List<RequestedPartition> removed,
             boolean isReset,
+            List<ExpectedOffset> expected,
             RequestContext caller) {
         var operation =
                 requested.isEmpty() && !removed.isEmpty() ? Operation.DELETE : Operation.READ;
@@ -519,31 +528,62 @@ public final class GroupOffsetService {
                             }
                             var ids = new TreeSet<TopicIdPartition>();
                             removed.forEach(each -> ids.add(partition(each, caller)));
-                            var request =
-                                    LeaderRequest.of(
-                                            () -> alterLocal(group, offsets, ids, isReset, caller),
-                                            (nodeId, context) ->
-                                                    remote.alterOffsets(
-                                                            nodeId, context, group, offsets, ids,
-                                                            isReset));
-                            return router.call(caller, router.target(group), Retry.ALWAYS, request);
+                            var seen = new TreeMap<TopicIdPartition, OptionalLong>();
+                            expected.forEach(
+                                    each ->
+                                            seen.put(
+                                                    partition(each.partition(), caller),
+                                                    each.offset()));
+                            if (!offsets.keySet().containsAll(seen.keySet())) {
+                                throw new ApiException(
+                                        ApiError.badField(
+                                                "expected",
+                                                "must name only partitions that are in offsets"));
+                            }
+                            return route(
+                                    group,
+                                    new OffsetAlteration(offsets, ids, isReset, seen),
+                                    caller);
                         });
     }
 
-    private CompletableFuture<Void> alterLocal(
-            String group,
-            SortedMap<TopicIdPartition, CommittedOffset> offsets,
-            SortedSet<TopicIdPartition> removed,
-            boolean isReset,
-            RequestContext caller) {
+    private CompletableFuture<List<OffsetChange>> route(
+            String group, OffsetAlteration change, RequestContext caller) {
+        var request =
+                LeaderRequest.of(
+                        () -> alterLocal(group, change, caller),
+                        (nodeId, context) ->
+                                router.requirePreconditions(nodeId, !change.expected().isEmpty())
+                                        .thenCompose(
+                                                _ ->
+                                                        remote.alterOffsets(
+                                                                nodeId, context, group, change)));
+        return router.call(caller, router.target(group), Retry.ALWAYS, request);
+    }
+
+    private CompletableFuture<List<OffsetChange>> alterLocal(
+            String group, OffsetAlteration change, RequestContext caller) {
+        var offsets = change.offsets();
         LongFunction<GroupEvent> event =
-                id -> new GroupEvent.AlterOffsets(id, offsets, removed, isReset);
+                id ->
+                        new GroupEvent.AlterOffsets(
+                                id, offsets, change.removed(), change.isReset(), change.expected());
         Supplier<CompletableFuture<GroupEffect>> submit = () -> router.submit(group, caller, event);
         var outcome =
-                isReset || !removed.isEmpty()
-                        ? auditor.reset(group, caller, offsets, removed, submit)
+                change.isReset() || !change.removed().isEmpty()
+                        ? auditor.reset(group, caller, offsets, change.removed(), submit)
                         : auditor.commit(group, caller, offsets, submit.get());
-        return outcome.thenAccept(_ -> {});
+        return outcome.thenApply(
+                effect -> {
+                    if (!change.isReset()) {
+                        return List.of();
+                    }
+                    var replaced = ((GroupEffect.OffsetCommitResponse) effect).replaced();
+                    return router.changes(
+                            offsets.keySet(),
+                            id -> CommittedOffset.position(replaced.get(id)),
+                            id -> Objects.requireNonNull(offsets.get(id)).offset());
+                });
     }
 
     /// Deletes the committed offsets of topics that no member subscribes to (KIP-496).
@@ -584,7 +624,11 @@ public final class GroupOffsetService {
                 continue;
             }
             deletions.add(
-                    alterLocal(group.name(), new TreeMap<>(), partitions, true, batch.caller)
+                    alterLocal(
+                                    group.name(),
+                                    new OffsetAlteration(
+                                            new TreeMap<>(), partitions, true, Map.of()),
+                                    batch.caller)
                             .exceptionallyCompose(
                                     failure -> {
                                         if (Failures.unwrap(failure) instanceof ApiException e

@@ -9,6 +9,7 @@ import dev.weir.broker.cluster.routing.LeaderRouter;
 import dev.weir.broker.cluster.routing.model.RouteTarget;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.security.AccessControl;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
@@ -22,16 +23,24 @@ import dev.weir.broker.service.group.core.GroupError;
 import dev.weir.broker.service.group.core.GroupEvent;
 import dev.weir.broker.service.group.core.GroupSnapshot;
 import dev.weir.broker.service.group.model.GroupApiErrors;
+import dev.weir.broker.service.group.model.OffsetChange;
 import dev.weir.broker.service.group.share.core.ShareEvent;
 import dev.weir.broker.service.group.share.core.ShareResult;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.common.feature.FeatureLevels;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 
 /// Takes requests to a group's coordinator, which is the leader of the group's `__consumer_offsets`
 /// partition. Creates the topic when the first group needs it.
@@ -208,6 +217,49 @@ public record GroupRouter(
     /// group's partition, so that the requester ignores older metadata.
     ApiError notCoordinator(String group) {
         return routes().withLeaderEpoch(GroupApiErrors.notCoordinator(group), group);
+    }
+
+    /// Fails with `UPGRADE_INCOMPLETE` if a request has preconditions that a node would ignore.
+    public CompletableFuture<Void> requirePreconditions(
+            int coordinatorId, boolean hasPreconditions) {
+        boolean isOlder =
+                metadata.image()
+                        .brokers()
+                        .broker(coordinatorId)
+                        .filter(
+                                broker ->
+                                        broker.registration().weirVersionMax()
+                                                < FeatureLevels.LEVEL_14)
+                        .isPresent();
+        return hasPreconditions && isOlder
+                ? CompletableFuture.failedFuture(
+                        new ApiException(
+                                ApiError.of(
+                                        ErrorReason.UPGRADE_INCOMPLETE,
+                                        "the group's coordinator, node %d, runs an older version that cannot check whether the group has moved; upgrade it, or reset the offsets with the weir command"
+                                                .formatted(coordinatorId))))
+                : CompletableFuture.completedFuture(null);
+    }
+
+    /// Describes a reset of `partitions`. Omits those whose topic has been deleted since.
+    public List<OffsetChange> changes(
+            Set<TopicIdPartition> partitions,
+            Function<TopicIdPartition, OptionalLong> previous,
+            ToLongFunction<TopicIdPartition> next) {
+        var topics = metadata.image().topics();
+        var changes = new ArrayList<OffsetChange>();
+        for (var id : partitions) {
+            topics.topic(id.topicId())
+                    .ifPresent(
+                            topic ->
+                                    changes.add(
+                                            new OffsetChange(
+                                                    topic.name(),
+                                                    id.partition(),
+                                                    previous.apply(id),
+                                                    next.applyAsLong(id))));
+        }
+        return changes;
     }
 
     /// Returns the router of the offsets topic.

@@ -24,16 +24,17 @@ import dev.weir.broker.service.group.core.VisibleGroup;
 import dev.weir.broker.service.group.model.GroupApiErrors;
 import dev.weir.broker.service.group.model.GroupDetails;
 import dev.weir.broker.service.group.model.MemberStream;
+import dev.weir.broker.service.group.model.OffsetChange;
 import dev.weir.broker.service.group.share.core.ShareEvent;
+import dev.weir.broker.service.group.share.core.ShareResult;
 import dev.weir.broker.service.group.wire.RemoteGroupClient;
-import dev.weir.common.TopicIdPartition;
 
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -260,10 +261,22 @@ public final class GroupService {
 
     /// Restarts partitions of a share group of this node, and records that in the audit log. The
     /// request must already be authorized.
-    public CompletableFuture<?> resetShareOffsets(
-            String group, SortedMap<TopicIdPartition, Long> offsets, RequestContext caller) {
-        return auditor.resetShareGroup(
-                group, caller, offsets, Set.of(), new ShareEvent.ResetOffsets(offsets));
+    public CompletableFuture<List<OffsetChange>> resetShareOffsets(
+            String group, ShareEvent.ResetOffsets reset, RequestContext caller) {
+        var offsets = reset.offsets();
+        return auditor.resetShareGroup(group, caller, offsets, Set.of(), reset)
+                .thenApply(
+                        effect -> {
+                            var result =
+                                    (ShareResult.OffsetsReset)
+                                            ((GroupEffect.ShareReply) effect).result();
+                            return router.changes(
+                                    offsets.keySet(),
+                                    id ->
+                                            Objects.requireNonNull(result.previous().get(id))
+                                                    .startOffset(),
+                                    id -> Objects.requireNonNull(offsets.get(id)));
+                        });
     }
 
     /// Like [#resetShareOffsets], but deletes the group's state for the topics with these ids.

@@ -37,7 +37,9 @@ import dev.weir.broker.service.schema.state.VersionDeletion;
 import dev.weir.broker.service.schema.state.VersionRegistration;
 import dev.weir.broker.service.schema.state.VersionSearch;
 import dev.weir.common.feature.FeatureLevels;
+import dev.weir.replica.core.produce.ProduceOutcome.Conflict;
 import dev.weir.schema.ParsedSchema;
+import dev.weir.schema.SchemaLimits;
 import dev.weir.schema.SchemaSource;
 
 import java.util.Iterator;
@@ -48,6 +50,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /// Executes requests against the registry's state on this node. [RoutingSchemaService] has already
 /// validated them, authorized the subjects that they name, and given them a deadline. Only the
@@ -333,9 +336,8 @@ final class LocalSchemaService implements SchemaService {
         return SchemaReferences.source(definition, dependencies);
     }
 
-    /// Returns the conflicts with the newest version that prevents a registration, or else with the
-    /// newest that has any. Each version is a separate task, so that other users get the pool in
-    /// between.
+    /// Returns the conflicts with the versions that prevent a registration, or else with the newest
+    /// that has any. Each version is a separate task, so that other users get the pool in between.
     private CompletableFuture<List<Conflict>> compare(
             RequestContext caller,
             RegistryReader reader,
@@ -370,26 +372,19 @@ final class LocalSchemaService implements SchemaService {
             RequestContext caller,
             Iterator<SchemaRecord.Version> versions,
             Function<SchemaRecord.Version, List<Conflict>> comparison,
-            List<Conflict> tolerated,
+            List<Conflict> found,
             CompletableFuture<List<Conflict>> result) {
-        if (!versions.hasNext()) {
-            result.complete(tolerated);
+        if (!versions.hasNext()
+                || Conflict.preventingRegistration(found).size()
+                        >= SchemaLimits.MAX_INCOMPATIBILITIES) {
+            result.complete(found);
             return;
         }
         Runnable step =
                 () -> {
                     node.requireTimeLeft(caller);
                     var conflicts = comparison.apply(versions.next());
-                    if (Conflict.preventingRegistration(conflicts).isEmpty()) {
-                        compareRemaining(
-                                caller,
-                                versions,
-                                comparison,
-                                tolerated.isEmpty() ? conflicts : tolerated,
-                                result);
-                    } else {
-                        result.complete(conflicts);
-                    }
+                    compareRemaining(caller, versions, comparison, merge(found, conflicts), result);
                 };
         var _ =
                 CompletableFuture.runAsync(step, executors.apply(caller))
@@ -399,6 +394,21 @@ final class LocalSchemaService implements SchemaService {
                                         result.completeExceptionally(failure);
                                     }
                                 });
+    }
+
+    /// Adds the conflicts with an older version, except for those that a newer one has too.
+    private static List<Conflict> merge(List<Conflict> newer, List<Conflict> older) {
+        if (Conflict.preventingRegistration(older).isEmpty()) {
+            return newer.isEmpty() ? older : newer;
+        }
+        if (Conflict.preventingRegistration(newer).isEmpty()) {
+            return older;
+        }
+        var known = newer.stream().map(Conflict::incompatibility).toList();
+        return Stream.concat(
+                        newer.stream(),
+                        older.stream().filter(each -> !known.contains(each.incompatibility())))
+                .toList();
     }
 
     @Override

@@ -5,6 +5,7 @@ import dev.weir.broker.cluster.routing.LeaderRequest;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.Failures;
+import dev.weir.broker.foundation.error.TopicErrors;
 import dev.weir.broker.foundation.limits.ApiLimits;
 import dev.weir.broker.foundation.security.Authorizer.Operation;
 import dev.weir.broker.foundation.security.RequestContext;
@@ -14,6 +15,7 @@ import dev.weir.broker.service.group.GroupService;
 import dev.weir.broker.service.group.model.GroupApiErrors;
 import dev.weir.broker.service.group.share.core.ShareEvent;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;
+import dev.weir.broker.service.group.share.core.SharePosition;
 import dev.weir.broker.service.group.share.core.ShareResult;
 import dev.weir.broker.service.share.model.ShareAdminService;
 import dev.weir.broker.service.share.model.ShareApiErrors;
@@ -240,15 +242,26 @@ public final class DefaultShareAdminService implements ShareAdminService {
     }
 
     @Override
-    public CompletableFuture<SortedMap<Integer, ApiError>> resetOffsets(
+    public CompletableFuture<ResetResult> resetOffsets(
             String group, List<StartOffset> offsets, RequestContext caller) {
         var request =
                 LeaderRequest.of(
                         () ->
                                 awaitPartitions(group, offsets, caller)
                                         .thenCompose(_ -> resetLocally(group, offsets, caller)),
-                        (nodeId, context) -> remote.resetOffsets(nodeId, group, offsets, context));
+                        (nodeId, context) ->
+                                groups.requirePreconditions(
+                                                nodeId,
+                                                offsets.stream()
+                                                        .anyMatch(StartOffset::isConditional))
+                                        .thenCompose(
+                                                _ ->
+                                                        remote.resetOffsets(
+                                                                nodeId, group, offsets, context)));
         return router.authorize(caller, Operation.READ, group)
+                // The router would retry a coordinator's UNKNOWN_TOPIC_ID, as it may have old
+                // metadata.
+                .thenRun(() -> requireTopicIds(offsets, new ReadableTopics(groups, caller), caller))
                 .thenCompose(_ -> router.call(group, groups.target(group), caller, request));
     }
 
@@ -272,10 +285,12 @@ public final class DefaultShareAdminService implements ShareAdminService {
                 : groupService.filters().awaitLatest(group).handle((_, _) -> true);
     }
 
-    private CompletableFuture<SortedMap<Integer, ApiError>> resetLocally(
+    private CompletableFuture<ResetResult> resetLocally(
             String group, List<StartOffset> offsets, RequestContext caller) {
         var topics = new ReadableTopics(groups, caller);
+        requireTopicIds(offsets, topics, caller);
         var valid = new TreeMap<TopicIdPartition, Long>();
+        var expected = new TreeMap<TopicIdPartition, SharePosition>();
         var errors =
                 collectErrors(
                         offsets,
@@ -288,14 +303,41 @@ public final class DefaultShareAdminService implements ShareAdminService {
                                                 "must be 0 or more, not " + each.offset()));
                             }
                             valid.put(id, each.offset());
+                            each.expected().ifPresent(position -> expected.put(id, position));
                         });
         if (valid.isEmpty() && !errors.isEmpty()) {
-            return CompletableFuture.completedFuture(errors);
+            return CompletableFuture.completedFuture(new ResetResult(errors, List.of()));
         }
         return backlogs.raiseToLogStart(valid, groups.metadata()::image, caller)
-                .thenCompose(raised -> groupService.resetShareOffsets(group, raised, caller))
-                .thenRun(onReset)
-                .thenApply(_ -> errors);
+                .thenCompose(
+                        raised ->
+                                groupService.resetShareOffsets(
+                                        group,
+                                        new ShareEvent.ResetOffsets(raised, expected),
+                                        caller))
+                .thenApply(
+                        changes -> {
+                            onReset.run();
+                            return new ResetResult(errors, changes);
+                        });
+    }
+
+    /// Looks up the id first, so that a deleted topic gets the same error as one created again.
+    private void requireTopicIds(
+            List<StartOffset> offsets, ReadableTopics topics, RequestContext caller) {
+        var image = groups.metadata().image();
+        for (var each : offsets) {
+            if (each.topicId().isPresent()) {
+                var id = each.topicId().get();
+                var _ =
+                        groups.access()
+                                .resolveTopic(
+                                        image, new RequestedTopic.ById(id), caller, Operation.READ);
+                if (!topics.require(each.topic()).topicId().equals(id)) {
+                    throw new ApiException(TopicErrors.unknown(id));
+                }
+            }
+        }
     }
 
     @Override

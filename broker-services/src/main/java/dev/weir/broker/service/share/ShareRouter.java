@@ -38,13 +38,13 @@ public record ShareRouter(GroupRouter groups, SharePeerClient peers) implements 
     }
 
     @Override
-    public CompletableFuture<Void> saveResendOffset(
+    public CompletableFuture<ShareResult> saveResendOffset(
             String group, ShareEvent.SaveResendOffset event, RequestContext caller) {
         var request =
                 LeaderRequest.<ShareResult>of(
                         () -> submitLocal(group, event, caller),
                         (nodeId, context) -> peers.saveResendOffset(nodeId, context, group, event));
-        return call(group, groups.targetOfExisting(group), caller, request).thenAccept(_ -> {});
+        return call(group, groups.targetOfExisting(group), caller, request);
     }
 
     /// Checks that the group id is valid, and that the caller may perform `operation` on the group.

@@ -22,6 +22,7 @@ import dev.weir.api.v1.BrokerDescription;
 import dev.weir.api.v1.ClusterStatusServiceGrpc;
 import dev.weir.api.v1.CommitOffsetsRequest;
 import dev.weir.api.v1.CommitOffsetsResponse;
+import dev.weir.api.v1.ConfigEntry;
 import dev.weir.api.v1.CreateTopicRequest;
 import dev.weir.api.v1.CreateTopicResponse;
 import dev.weir.api.v1.DeleteGroupRequest;
@@ -52,6 +53,7 @@ import dev.weir.api.v1.DiscardQuarantineResponse;
 import dev.weir.api.v1.ElectLeadersRequest;
 import dev.weir.api.v1.ElectLeadersResponse;
 import dev.weir.api.v1.ElectionType;
+import dev.weir.api.v1.ExpectedConfig;
 import dev.weir.api.v1.ExplainClusterRequest;
 import dev.weir.api.v1.ExplainClusterResponse;
 import dev.weir.api.v1.ExplainGroupRequest;
@@ -103,6 +105,8 @@ import dev.weir.api.v1.ReplaceVoterResponse;
 import dev.weir.api.v1.ReplicaList;
 import dev.weir.api.v1.SalvagePartitionRequest;
 import dev.weir.api.v1.SalvagePartitionResponse;
+import dev.weir.api.v1.TopicDescription;
+import dev.weir.api.v1.TopicRef;
 import dev.weir.api.v1.TransactionDescription;
 import dev.weir.api.v1.TransactionServiceGrpc;
 import dev.weir.client.Admin;
@@ -175,8 +179,20 @@ public final class DefaultAdmin implements Admin {
 
     @Override
     public DeleteTopicResponse deleteTopic(String name) {
-        var request =
-                DeleteTopicRequest.newBuilder().setTopic(ProtoConverter.topicRef(name)).build();
+        return deleteTopic(name, ProtoConverter.topicRef(name));
+    }
+
+    @Override
+    public DeleteTopicResponse deleteTopic(TopicDescription topic) {
+        return deleteTopic(topic.getName(), byId(topic));
+    }
+
+    private static TopicRef byId(TopicDescription topic) {
+        return TopicRef.newBuilder().setId(topic.getId()).build();
+    }
+
+    private DeleteTopicResponse deleteTopic(String name, TopicRef topic) {
+        var request = DeleteTopicRequest.newBuilder().setTopic(topic).build();
         nodes.recentChanges().onDeleted(name);
         return mutate(stub -> stub.deleteTopic(request));
     }
@@ -189,9 +205,31 @@ public final class DefaultAdmin implements Admin {
 
     @Override
     public AlterTopicResponse alterTopic(String name, TopicChange change, AlterMode mode) {
+        return alterTopic(name, ProtoConverter.topicRef(name), change, mode, List.of());
+    }
+
+    @Override
+    public AlterTopicResponse alterTopic(
+            TopicDescription topic, TopicChange change, AlterMode mode) {
+        var expected =
+                ExpectedConfigs.of(
+                        new ConfigResource.Topic(topic.getName()),
+                        topic.getConfigsList(),
+                        change.setConfigs(),
+                        change.removeConfigs());
+        return alterTopic(topic.getName(), byId(topic), change, mode, expected);
+    }
+
+    private AlterTopicResponse alterTopic(
+            String name,
+            TopicRef topic,
+            TopicChange change,
+            AlterMode mode,
+            List<ExpectedConfig> expected) {
         var request =
                 AlterTopicRequest.newBuilder()
-                        .setTopic(ProtoConverter.topicRef(name))
+                        .setTopic(topic)
+                        .addAllExpectedConfigs(expected)
                         .setPartitions(change.partitions())
                         .putAllSetConfigs(change.setConfigs())
                         .addAllRemoveConfigs(change.removeConfigs())
@@ -217,6 +255,19 @@ public final class DefaultAdmin implements Admin {
                                         .setTopic(ProtoConverter.topicRef(partition.topic()))
                                         .setPartition(partition.partition())
                                         .setBefore(ProtoConverter.startPosition(position))));
+        return mutate(stub -> stub.deleteRecords(request.build()));
+    }
+
+    @Override
+    public DeleteRecordsResponse deleteRecords(
+            TopicDescription topic, Map<Integer, StartPosition> before) {
+        var request = DeleteRecordsRequest.newBuilder();
+        before.forEach(
+                (partition, position) ->
+                        request.addPartitionsBuilder()
+                                .setTopic(byId(topic))
+                                .setPartition(partition)
+                                .setBefore(ProtoConverter.startPosition(position)));
         return mutate(stub -> stub.deleteRecords(request.build()));
     }
 
@@ -293,8 +344,19 @@ public final class DefaultAdmin implements Admin {
     @Override
     public AlterConfigsResponse alterConfigs(
             ConfigResource scope, Map<String, String> set, List<String> remove, AlterMode mode) {
+        return alterConfigs(scope, set, remove, mode, List.of());
+    }
+
+    @Override
+    public AlterConfigsResponse alterConfigs(
+            ConfigResource scope,
+            Map<String, String> set,
+            List<String> remove,
+            AlterMode mode,
+            List<ConfigEntry> seen) {
         var request =
                 AlterConfigsRequest.newBuilder()
+                        .addAllExpected(ExpectedConfigs.of(scope, seen, set, remove))
                         .setScope(ProtoConverter.scope(scope))
                         .putAllSet(set)
                         .addAllRemove(remove)

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.internal.admin;
 
+import dev.weir.api.v1.CountDeadLettersRequest;
+import dev.weir.api.v1.CountDeadLettersResponse;
 import dev.weir.api.v1.DeleteShareOffsetsRequest;
 import dev.weir.api.v1.DescribeShareGroupRequest;
 import dev.weir.api.v1.DescribeShareGroupResponse;
@@ -101,6 +103,29 @@ record DefaultShareGroupAdmin(RetryingRpcClient rpc) implements ShareGroupAdmin 
                         .addAllEndOffsets(endOffsets)
                         .setSkipInvalid(skipsInvalid)
                         .build();
+        return resend(request);
+    }
+
+    @Override
+    public ResendDeadLettersResponse resendDeadLetters(
+            String group, CountDeadLettersResponse counted, boolean skipsInvalid) {
+        return resend(
+                ResendDeadLettersRequest.newBuilder()
+                        .setGroup(group)
+                        .setTopicId(counted.getTopicId())
+                        .addAllEndOffsets(counted.getEndOffsetsList())
+                        .setSkipInvalid(skipsInvalid)
+                        .build());
+    }
+
+    @Override
+    public CountDeadLettersResponse countDeadLetters(String group) {
+        var request = CountDeadLettersRequest.newBuilder().setGroup(group).build();
+        return rpc.query(
+                ShareGroupServiceGrpc::newBlockingStub, stub -> stub.countDeadLetters(request));
+    }
+
+    private ResendDeadLettersResponse resend(ResendDeadLettersRequest request) {
         return rpc.mutate(
                 ShareGroupServiceGrpc::newBlockingStub, stub -> stub.resendDeadLetters(request));
     }

@@ -44,7 +44,7 @@ class ShareFailoverTest {
                     await().ignoreExceptions()
                             .until(
                                     () -> admin.resetOffsets(NAME, List.of(), CALLER).get(),
-                                    Map::isEmpty);
+                                    result -> result.errors().isEmpty());
             int coordinator = admin.describe(NAME, false, CALLER).join().coordinator();
             int follower = coordinator % 3 + 1;
             int home = follower % 3 + 1;

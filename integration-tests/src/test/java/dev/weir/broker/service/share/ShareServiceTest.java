@@ -341,7 +341,8 @@ class ShareServiceTest {
                             new ShareAdminService.StartOffset("reset", 0, node - 1L));
             long lag = 4L - node;
 
-            assertThat(admin.resetOffsets("reset", offsets, CALLER).join()).containsOnlyKeys(0);
+            assertThat(admin.resetOffsets("reset", offsets, CALLER).join().errors())
+                    .containsOnlyKeys(0);
 
             awaitBacklog(
                     "reset",

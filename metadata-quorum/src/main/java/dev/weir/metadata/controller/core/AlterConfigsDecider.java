@@ -79,6 +79,12 @@ final class AlterConfigsDecider {
         if (error.isPresent()) {
             return ControllerDecision.reject(Code.INVALID_CONFIG, error.get());
         }
+        var stale =
+                SettingPrecondition.check(
+                        scope, command.expected(), command.changes(), context.image());
+        if (stale.isPresent()) {
+            return stale.get();
+        }
         var records = records(scope, command.changes(), context);
         return ControllerDecision.accept(
                 command.validateOnly() ? List.of() : records, new CommandResult.Done());

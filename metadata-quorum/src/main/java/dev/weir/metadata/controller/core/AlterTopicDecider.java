@@ -40,6 +40,12 @@ final class AlterTopicDecider {
         if (error.isPresent()) {
             return ControllerDecision.reject(Code.INVALID_CONFIG, error.get());
         }
+        var stale =
+                SettingPrecondition.check(
+                        scope, command.expected(), command.changes(), context.image());
+        if (stale.isPresent()) {
+            return stale.get();
+        }
         var replicationFactor = topic.partitions().getFirst().finalReplicas().size();
         var tooMany =
                 ReplicaLimitValidator.validateCount(total - count, replicationFactor, context);

@@ -79,10 +79,10 @@ final class CombinedCommandDecider {
             case ControllerCommand.AlterTopic alter ->
                     alter.totalPartitions()
                             .orElse(size(TopicRefResolver.find(alter.topic(), image)));
-            case AlterConfigs(ConfigTarget.OfTopic(var name), _, _) -> size(topics.topic(name));
-            case AlterConfigs(ConfigTarget.OfScope(ConfigScope.Topic(var id)), _, _) ->
+            case AlterConfigs(ConfigTarget.OfTopic(var name), _, _, _) -> size(topics.topic(name));
+            case AlterConfigs(ConfigTarget.OfScope(ConfigScope.Topic(var id)), _, _, _) ->
                     size(topics.topic(id));
-            case AlterConfigs(ConfigTarget.OfScope(ConfigScope.Cluster _), _, _) ->
+            case AlterConfigs(ConfigTarget.OfScope(ConfigScope.Cluster _), _, _, _) ->
                     topics.partitionCount();
             default -> 0;
         };

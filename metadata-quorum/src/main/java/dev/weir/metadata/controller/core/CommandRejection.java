@@ -93,6 +93,8 @@ public record CommandRejection(Code code, String message) {
         INVALID_SECURITY_CHANGE,
         /// The cluster has the maximum number of users, ACLs or quota entities.
         SECURITY_LIMIT_EXCEEDED,
+        /// A setting is no longer the one that the command expects.
+        PRECONDITION_FAILED,
         /// The controller cannot process the command now, for example because too many are queued.
         /// The caller should retry later.
         BUSY

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.DeletionBoundary;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.security.Acl;
 import dev.weir.metadata.record.PartitionState;
@@ -8,6 +9,7 @@ import dev.weir.metadata.record.QuorumVoter;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.UUID;
 
@@ -70,7 +72,12 @@ public sealed interface CommandResult {
     /// @param partitions the partitions in which the deletion is now in effect. A partition is
     ///   omitted if its leader epoch has changed, it no longer exists, or the metadata batch was
     ///   full.
-    record Deleted(SortedSet<TopicIdPartition> partitions) implements CommandResult {}
+    /// @param earlier the deletions that were in effect before the command, if they have the same
+    ///   leader epoch. The leader may not have applied them when it confirmed the offsets
+    record Deleted(
+            SortedSet<TopicIdPartition> partitions,
+            SortedMap<TopicIdPartition, DeletionBoundary> earlier)
+            implements CommandResult {}
 
     /// The outcome of each item of a command whose items succeed or fail separately.
     ///

@@ -18,6 +18,7 @@ import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.metadata.record.QuorumVoter;
 import dev.weir.metadata.record.RemoteLogTombstone;
 
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -265,14 +266,34 @@ public sealed interface ControllerCommand {
     /// @param replicaAssignment the node ids of each added partition's replicas, with the preferred
     ///   leader first; empty to let the controller place them
     /// @param requester the caller, with the same restriction as the owner of [CreateTopic]
+    /// @param expected as in [AlterConfigs]
     record AlterTopic(
             TopicRef topic,
             OptionalInt totalPartitions,
             SortedMap<String, Optional<String>> changes,
             boolean validateOnly,
             List<List<Integer>> replicaAssignment,
-            ResourceOwner requester)
+            ResourceOwner requester,
+            SortedMap<String, Optional<String>> expected)
             implements ControllerCommand {
+
+        /// Creates a command without a precondition.
+        public AlterTopic(
+                TopicRef topic,
+                OptionalInt totalPartitions,
+                SortedMap<String, Optional<String>> changes,
+                boolean validateOnly,
+                List<List<Integer>> replicaAssignment,
+                ResourceOwner requester) {
+            this(
+                    topic,
+                    totalPartitions,
+                    changes,
+                    validateOnly,
+                    replicaAssignment,
+                    requester,
+                    Collections.emptySortedMap());
+        }
 
         /// Creates a command without a known requester.
         public AlterTopic(
@@ -295,9 +316,23 @@ public sealed interface ControllerCommand {
     ///
     /// @param changes the new values by key; an empty value removes the target's override
     /// @param validateOnly whether to validate the command without changing anything
+    /// @param expected the overrides that must be unchanged, for keys of `changes`; an empty value
+    ///   stands for none. The command is rejected with `PRECONDITION_FAILED` otherwise
     record AlterConfigs(
-            ConfigTarget target, SortedMap<String, Optional<String>> changes, boolean validateOnly)
-            implements ControllerCommand {}
+            ConfigTarget target,
+            SortedMap<String, Optional<String>> changes,
+            boolean validateOnly,
+            SortedMap<String, Optional<String>> expected)
+            implements ControllerCommand {
+
+        /// Creates a command without a precondition.
+        public AlterConfigs(
+                ConfigTarget target,
+                SortedMap<String, Optional<String>> changes,
+                boolean validateOnly) {
+            this(target, changes, validateOnly, Collections.emptySortedMap());
+        }
+    }
 
     /// Fetches a node's current registration number, which [RegisterBroker] requires. The result is
     /// [CommandResult.CurrentRegistration].

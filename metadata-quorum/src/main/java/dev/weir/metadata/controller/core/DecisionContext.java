@@ -155,12 +155,7 @@ record DecisionContext(
     /// Returns whether a live node is a suitable leader for its replicas that have no fault.
     boolean isFitToLead(int nodeId) {
         return !unfitBrokers.contains(nodeId)
-                && !LeaderBalanceConfig.isDrained(image.configs(), nodeId)
-                && !image.brokers().membership(nodeId).isLeaving()
-                && image.brokers()
-                        .broker(nodeId)
-                        .map(broker -> !broker.isShuttingDown())
-                        .orElse(false);
+                && LeaderBalanceConfig.acceptsLeadership(image, nodeId);
     }
 
     /// Returns whether a node is in controlled shutdown.

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.DeletionBoundary;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerCommand.DeleteRecords;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.RecordsDeleted;
 
 import java.util.ArrayList;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /// Handles [DeleteRecords] by recording the deleted offset range of each partition, for as many
@@ -21,6 +23,7 @@ final class DeleteRecordsDecider {
     static ControllerDecision decide(DeleteRecords command, DecisionContext context) {
         var records = new ArrayList<MetadataRecord>();
         var deleted = new TreeSet<TopicIdPartition>();
+        var earlier = new TreeMap<TopicIdPartition, DeletionBoundary>();
         for (var entry : command.partitions().entrySet()) {
             var id = entry.getKey();
             var requested = entry.getValue();
@@ -31,10 +34,14 @@ final class DeleteRecordsDecider {
                 continue;
             }
             deleted.add(id);
-            if (requested.isBeyond(state.get().deleted())) {
+            var before = state.get().deleted();
+            if (before.endOffset() > 0 && before.leaderEpoch() == requested.leaderEpoch()) {
+                earlier.put(id, before);
+            }
+            if (requested.isBeyond(before)) {
                 records.add(new RecordsDeleted(id.topicId(), id.partition(), requested));
             }
         }
-        return ControllerDecision.accept(records, new CommandResult.Deleted(deleted));
+        return ControllerDecision.accept(records, new CommandResult.Deleted(deleted, earlier));
     }
 }

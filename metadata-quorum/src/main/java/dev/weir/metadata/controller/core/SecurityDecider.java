@@ -6,6 +6,7 @@ import dev.weir.common.security.AclFilter;
 import dev.weir.common.security.AclFilterIndex;
 import dev.weir.common.security.AclPermission;
 import dev.weir.common.security.QuotaChange;
+import dev.weir.common.security.QuotaKey;
 import dev.weir.common.security.ScramAlgorithm;
 import dev.weir.common.security.SecurityValidator;
 import dev.weir.common.security.UserChange;
@@ -200,7 +201,15 @@ final class SecurityDecider {
 
     private Optional<CommandRejection> alterQuota(QuotaChange change) {
         var current = security.quotasOf(change.entity());
-        var rejection = invalid(SecurityValidator.quotaChange(change));
+        var rejection =
+                invalid(SecurityValidator.quotaChange(change))
+                        .or(
+                                () ->
+                                        SettingPrecondition.check(
+                                                change.expected(),
+                                                change.values(),
+                                                key -> Optional.ofNullable(current.get(key)),
+                                                QuotaKey::configName));
         if (current.isEmpty() && change.values().values().stream().anyMatch(Optional::isPresent)) {
             rejection =
                     rejection.or(() -> checkCapacity(security.quotas().size(), "quota entities"));

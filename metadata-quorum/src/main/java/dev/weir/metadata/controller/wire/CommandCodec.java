@@ -50,6 +50,7 @@ import dev.weir.metadata.v1.ReportVerifiedReplicas;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -131,7 +132,10 @@ public final class CommandCodec {
                                     .setSalvagedNodeId(salvagedNode.orElse(0)));
             case ControllerCommand.ReportFileConfigs c ->
                     message.setReportFileConfigs(TopicCommandCodec.fileConfigs(c));
-            case ControllerCommand.DeleteRecords c -> message.setDeleteRecords(deletion(c));
+            case ControllerCommand.DeleteRecords(var partitions) ->
+                    message.setDeleteRecords(
+                            DeleteRecords.newBuilder()
+                                    .addAllPartitions(encodeDeletions(partitions)));
             case ControllerCommand.ReportFailedDirectory(var node, var process, var directory) ->
                     message.setReportFailedDirectory(
                             ReportFailedDirectory.newBuilder()
@@ -204,7 +208,9 @@ public final class CommandCodec {
                     throw new IllegalArgumentException("the command is obsolete");
             case REPORT_FILE_CONFIGS ->
                     TopicCommandCodec.fileConfigs(message.getReportFileConfigs());
-            case DELETE_RECORDS -> deletion(message.getDeleteRecords());
+            case DELETE_RECORDS ->
+                    new ControllerCommand.DeleteRecords(
+                            decodeDeletions(message.getDeleteRecords().getPartitionsList()));
             case REPORT_FAILED_DIRECTORY ->
                     new ControllerCommand.ReportFailedDirectory(
                             nodeId(message.getReportFailedDirectory().getBroker()),
@@ -496,26 +502,28 @@ public final class CommandCodec {
         return new ControllerCommand.AcknowledgeLoss(partitions, message.getRecoveryEpoch());
     }
 
-    private static DeleteRecords deletion(ControllerCommand.DeleteRecords command) {
-        var message = DeleteRecords.newBuilder();
-        command.partitions()
-                .forEach(
-                        (one, deleted) ->
-                                message.addPartitions(
-                                        proto(
-                                                new RecordsDeleted(
-                                                        one.topicId(), one.partition(), deleted))));
-        return message.build();
+    static List<dev.weir.metadata.v1.RecordsDeleted> encodeDeletions(
+            SortedMap<TopicIdPartition, DeletionBoundary> partitions) {
+        return partitions.entrySet().stream()
+                .map(
+                        each ->
+                                proto(
+                                        new RecordsDeleted(
+                                                each.getKey().topicId(),
+                                                each.getKey().partition(),
+                                                each.getValue())))
+                .toList();
     }
 
-    private static ControllerCommand deletion(DeleteRecords message) {
+    static SortedMap<TopicIdPartition, DeletionBoundary> decodeDeletions(
+            List<dev.weir.metadata.v1.RecordsDeleted> messages) {
         var partitions = new TreeMap<TopicIdPartition, DeletionBoundary>();
-        for (var one : message.getPartitionsList()) {
+        for (var one : messages) {
             var deletion = MetadataProtoConverter.record(one);
             partitions.put(
                     new TopicIdPartition(deletion.topicId(), deletion.partition()),
                     deletion.deleted());
         }
-        return new ControllerCommand.DeleteRecords(partitions);
+        return partitions;
     }
 }

@@ -166,8 +166,9 @@ public final class CommandOutcomeCodec {
                     message.setPartitionState(proto(new PartitionCreated(UNNAMED, 0, state)));
             case CommandResult.LeadersElected(var changed) ->
                     message.setElected(topicPartitions(changed));
-            case CommandResult.Deleted(var partitions) ->
-                    message.setDeleted(topicPartitions(partitions));
+            case CommandResult.Deleted(var partitions, var earlier) ->
+                    message.setDeleted(topicPartitions(partitions))
+                            .addAllEarlierDeletions(CommandCodec.encodeDeletions(earlier));
             case CommandResult.ItemResults(var rejections) ->
                     message.setItemResults(
                             ItemResults.newBuilder()
@@ -224,7 +225,9 @@ public final class CommandOutcomeCodec {
                     new CommandResult.LeadersElected(
                             partitions(message.getElected().getPartitionsList()));
             case DELETED ->
-                    new CommandResult.Deleted(partitions(message.getDeleted().getPartitionsList()));
+                    new CommandResult.Deleted(
+                            partitions(message.getDeleted().getPartitionsList()),
+                            CommandCodec.decodeDeletions(message.getEarlierDeletionsList()));
             case CURRENT_VOTERS ->
                     new CommandResult.VotersUpdated(
                             message.getCurrentVoters().getVotersList().stream()

@@ -23,7 +23,9 @@ import dev.weir.metadata.v1.Command;
 import dev.weir.metadata.v1.DeleteAcls;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
@@ -162,14 +164,27 @@ final class SecurityCommandCodec {
                                 value.ifPresentOrElse(
                                         limit -> message.putSet(key.name(), limit),
                                         () -> message.addRemove(key.name())));
+        change.expected()
+                .forEach(
+                        (key, value) ->
+                                value.ifPresentOrElse(
+                                        limit -> message.putExpected(key.name(), limit),
+                                        () -> message.addExpectedAbsent(key.name())));
         return message.build();
     }
 
     private static QuotaChange quotaChange(AlterQuota message) {
+        return new QuotaChange(
+                SecurityProtoConverter.entity(message.getEntity()),
+                limits(message.getSetMap(), message.getRemoveList()),
+                limits(message.getExpectedMap(), message.getExpectedAbsentList()));
+    }
+
+    private static SortedMap<QuotaKey, Optional<Double>> limits(
+            Map<String, Double> present, List<String> absent) {
         var values = new TreeMap<QuotaKey, Optional<Double>>();
-        message.getSetMap()
-                .forEach((key, limit) -> values.put(QuotaKey.valueOf(key), Optional.of(limit)));
-        message.getRemoveList().forEach(key -> values.put(QuotaKey.valueOf(key), Optional.empty()));
-        return new QuotaChange(SecurityProtoConverter.entity(message.getEntity()), values);
+        present.forEach((key, limit) -> values.put(QuotaKey.valueOf(key), Optional.of(limit)));
+        absent.forEach(key -> values.put(QuotaKey.valueOf(key), Optional.empty()));
+        return values;
     }
 }

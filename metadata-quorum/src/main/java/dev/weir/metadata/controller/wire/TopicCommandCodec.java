@@ -86,6 +86,7 @@ final class TopicCommandCodec {
                         .setRequester(command.requester().encode())
                         .addAllReplicaAssignment(encodeAssignment(command.replicaAssignment()))
                         .addAllChanges(changes(command.changes()))
+                        .addAllExpected(changes(command.expected()))
                         .setValidateOnly(command.validateOnly());
         command.totalPartitions().ifPresent(message::setTotalPartitions);
         return message.build();
@@ -98,7 +99,8 @@ final class TopicCommandCodec {
                 changes(message.getChangesList()),
                 message.getValidateOnly(),
                 decodeAssignment(message.getReplicaAssignmentList()),
-                ResourceOwner.decode(message.getRequester()));
+                ResourceOwner.decode(message.getRequester()),
+                changes(message.getExpectedList()));
     }
 
     private static List<AssignedReplicas> encodeAssignment(List<List<Integer>> assignment) {
@@ -115,6 +117,7 @@ final class TopicCommandCodec {
         var message =
                 AlterConfigs.newBuilder()
                         .addAllChanges(changes(command.changes()))
+                        .addAllExpected(changes(command.expected()))
                         .setValidateOnly(command.validateOnly());
         return switch (command.target()) {
             case ConfigTarget.OfScope(var scope) -> message.setScope(proto(scope)).build();
@@ -134,7 +137,10 @@ final class TopicCommandCodec {
                                     "the command does not specify which resource to configure");
                 };
         return new ControllerCommand.AlterConfigs(
-                target, changes(message.getChangesList()), message.getValidateOnly());
+                target,
+                changes(message.getChangesList()),
+                message.getValidateOnly(),
+                changes(message.getExpectedList()));
     }
 
     static AlterReassignments reassignments(ControllerCommand.AlterReassignments command) {

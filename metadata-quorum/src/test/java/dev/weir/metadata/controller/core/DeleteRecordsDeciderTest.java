@@ -39,7 +39,8 @@ class DeleteRecordsDeciderTest {
     }
 
     private static CommandResult deleted(TopicIdPartition... partitions) {
-        return new CommandResult.Deleted(new java.util.TreeSet<>(List.of(partitions)));
+        return new CommandResult.Deleted(
+                new java.util.TreeSet<>(List.of(partitions)), new TreeMap<>());
     }
 
     @Test
@@ -59,7 +60,9 @@ class DeleteRecordsDeciderTest {
 
         var decision = delete(before, Map.of(P0, new DeletionBoundary(99, EPOCH)));
 
-        assertThat(decision.result()).isEqualTo(deleted(P0));
+        var result = (CommandResult.Deleted) decision.result();
+        assertThat(result.partitions()).containsExactly(P0);
+        assertThat(result.earlier()).isEqualTo(Map.of(P0, new DeletionBoundary(100, EPOCH)));
         assertThat(decision.records()).isEmpty();
     }
 

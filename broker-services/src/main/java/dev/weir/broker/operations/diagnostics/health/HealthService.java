@@ -37,6 +37,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /// Reports the health of the cluster on demand, by collecting metadata and node status reports and
 /// passing them to [HealthEvaluator].
@@ -52,6 +53,7 @@ public final class HealthService {
     ///
     /// @param fencedSinceMs the wall-clock time at which it was fenced; empty if it is not fenced
     ///   or the time is unknown
+    /// @param movableLeaderships how many of its leaderships another in-sync replica could take now
     /// @param process empty if it did not respond
     public record Node(
             BrokerRegistration registration,
@@ -62,6 +64,7 @@ public final class HealthService {
             boolean isVoter,
             boolean isDrained,
             int leaderships,
+            int movableLeaderships,
             int replicas,
             SafeToStopResult stopAdvice,
             StopRisk stopRisk,
@@ -202,10 +205,30 @@ public final class HealthService {
 
     private NodeList describe(ClusterFacts facts) {
         var leaderships = new HashMap<Integer, Integer>();
+        var movable = new HashMap<Integer, Integer>();
         var replicas = new HashMap<Integer, Integer>();
+        var candidates =
+                facts.image().brokers().all().stream()
+                        .filter(broker -> !broker.isFenced())
+                        .map(BrokerState::nodeId)
+                        .filter(id -> LeaderBalanceConfig.acceptsLeadership(facts.image(), id))
+                        .collect(Collectors.toSet());
         for (var topic : facts.image().topics().all()) {
             for (var partition : topic.partitions()) {
-                partition.leader().ifPresent(id -> leaderships.merge(id, 1, Integer::sum));
+                partition
+                        .leader()
+                        .ifPresent(
+                                id -> {
+                                    leaderships.merge(id, 1, Integer::sum);
+                                    if (partition.isr().stream()
+                                            .anyMatch(
+                                                    other ->
+                                                            other != id
+                                                                    && candidates.contains(
+                                                                            other))) {
+                                        movable.merge(id, 1, Integer::sum);
+                                    }
+                                });
                 partition.replicas().forEach(id -> replicas.merge(id, 1, Integer::sum));
             }
         }
@@ -223,6 +246,7 @@ public final class HealthService {
                             voters.contains(id),
                             LeaderBalanceConfig.isDrained(facts.image().configs(), id),
                             leaderships.getOrDefault(id, 0),
+                            movable.getOrDefault(id, 0),
                             replicas.getOrDefault(id, 0),
                             SafeToStopResult.of(id, facts),
                             StopRisk.of(id, facts),

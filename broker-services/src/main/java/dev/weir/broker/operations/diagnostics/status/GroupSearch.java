@@ -107,13 +107,13 @@ public final class GroupSearch {
     private static boolean matchesFilter(Filter filter, Row row) {
         return switch (filter) {
             case ALL -> true;
-            case FALLING_BEHIND -> row.lag.summary().members() > 0 && row.trend.isFallingBehind();
+            case FALLING_BEHIND -> row.trend.isFallingBehind() || row.lag.isLagging();
             case EMPTY -> row.lag.summary().members() == 0;
             case SHARE -> row.lag.share().isPresent();
             case SHARE_PROBLEM -> !row.lag.shareProblemCodes().isEmpty();
             case UNKNOWN_PROGRESS ->
                     row.lag.summary().members() > 0
-                            && !row.trend.isFallingBehind()
+                            && !matchesFilter(Filter.FALLING_BEHIND, row)
                             && row.lag.unknownLagPartitions() > 0;
         };
     }

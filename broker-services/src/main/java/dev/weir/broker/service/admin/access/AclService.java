@@ -183,6 +183,13 @@ public final class AclService {
                 .filter(authority::shows);
     }
 
+    /// Like [#list], for the ACLs that apply to one user: its own and those of all users.
+    public Stream<Acl> listFor(
+            String user, AclFilter filter, Optional<Acl> after, RequestContext caller) {
+        var principals = List.of(Acl.USER_PREFIX + user, Acl.ANY_USER);
+        return list(filter, after, caller).filter(acl -> principals.contains(acl.principal()));
+    }
+
     private AclAuthority authority(Operation onCluster, RequestContext caller) {
         return AclAuthority.require(access, caller, onCluster, commands.image().security().acls());
     }

@@ -82,7 +82,8 @@ public final class QuotaService {
         var entity = change.entity();
         return new QuotaChange(
                 new QuotaEntity(entity.user(), entity.clientId(), canonicalIp(entity.ip())),
-                change.values());
+                change.values(),
+                change.expected());
     }
 
     /// A quota for any other text would never apply.

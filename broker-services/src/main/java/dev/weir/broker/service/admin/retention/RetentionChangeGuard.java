@@ -98,7 +98,8 @@ public final class RetentionChangeGuard {
                                                 change.partitions(),
                                                 change.configs(),
                                                 validateOnly,
-                                                change.replicaAssignment()),
+                                                change.replicaAssignment(),
+                                                change.expected()),
                                         caller);
         if (allowsKeyRemapping || change.partitions().isEmpty()) {
             return apply(request, caller, alter);
@@ -139,6 +140,7 @@ public final class RetentionChangeGuard {
     public CompletionStage<PlannedChange<CommittedCommandResult<CommandResult.Done>>> alterConfigs(
             ConfigAdminService.Scope scope,
             SortedMap<String, Optional<String>> values,
+            SortedMap<String, Optional<String>> expected,
             boolean validateOnly,
             boolean allowsDeletion,
             RequestContext caller) {
@@ -149,7 +151,7 @@ public final class RetentionChangeGuard {
                         : scope;
         var request = new Request(target, values, validateOnly, allowsDeletion);
         Function<Boolean, CompletionStage<CommittedCommandResult<CommandResult.Done>>> change =
-                dryRun -> admin.configs().alter(resolved, values, dryRun, caller);
+                dryRun -> admin.configs().alter(resolved, values, expected, dryRun, caller);
         if (validateOnly
                 || allowsDeletion
                 || !values.containsKey(ConfigKeys.OFFSETS_RETENTION_MS.name())) {

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.core;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 
 /// An offset that a consumer group has committed for one partition.
 ///
@@ -55,5 +58,13 @@ public record CommittedOffset(
 
     CommittedOffset committedAt(long wallMs) {
         return new CommittedOffset(offset, leaderEpoch, metadata, wallMs, skipped);
+    }
+
+    /// Returns the offset of a commit, or empty if there is none or it is not a
+    /// [position][#isPosition].
+    public static OptionalLong position(@Nullable CommittedOffset committed) {
+        return committed != null && committed.isPosition()
+                ? OptionalLong.of(committed.offset())
+                : OptionalLong.empty();
     }
 }

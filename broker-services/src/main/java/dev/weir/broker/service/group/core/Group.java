@@ -436,6 +436,10 @@ final class Group {
             return;
         }
         var replaced = offsetsOf(request.offsets().keySet());
+        if (request.expected().keySet().stream().anyMatch(id -> hasMoved(id, request))) {
+            respond(request.callId(), Optional.of(GroupError.POSITION_CHANGED), result);
+            return;
+        }
         // The record in which the last owner released a partition may still be pending.
         result.keepOrder();
         writeOffsets(request.offsets(), request.isReset(), result);
@@ -448,6 +452,13 @@ final class Group {
         result.addEffect(
                 new GroupEffect.OffsetCommitResponse(
                         request.callId(), Optional.empty(), List.of(), replaced));
+    }
+
+    /// An offset that is the requested one already passes, so that a request can be repeated.
+    private boolean hasMoved(TopicIdPartition partition, GroupEvent.AlterOffsets request) {
+        var current = CommittedOffset.position(contents.offsets().get(partition));
+        return !current.equals(request.expected().get(partition))
+                && !current.equals(CommittedOffset.position(request.offsets().get(partition)));
     }
 
     /// Returns a test for the partitions that a member may be consuming. A classic member with an

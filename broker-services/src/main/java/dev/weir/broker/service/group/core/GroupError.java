@@ -36,6 +36,8 @@ public enum GroupError {
     /// A new coordinator does not know yet whether the group's pending offsets were committed. The
     /// caller may retry.
     TRANSACTIONS_RECOVERING,
+    /// The position of the group is not the one that an offset reset expects.
+    POSITION_CHANGED,
     /// The group does not exist.
     UNKNOWN_GROUP
 }

@@ -9,6 +9,7 @@ import dev.weir.replica.core.transaction.TransactionMessage;
 
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.function.Predicate;
@@ -159,12 +160,24 @@ public sealed interface GroupEvent {
     ///
     /// @param isReset whether an operator has chosen the offsets, which clears the [SkippedRange]
     ///   of their partitions
+    /// @param expected the committed offsets that must be unchanged, for partitions of `offsets`;
+    ///   an empty value stands for none
     record AlterOffsets(
             long callId,
             SortedMap<TopicIdPartition, CommittedOffset> offsets,
             SortedSet<TopicIdPartition> removed,
-            boolean isReset)
+            boolean isReset,
+            Map<TopicIdPartition, OptionalLong> expected)
             implements GroupEvent {
+
+        /// Creates an event without a precondition.
+        public AlterOffsets(
+                long callId,
+                SortedMap<TopicIdPartition, CommittedOffset> offsets,
+                SortedSet<TopicIdPartition> removed,
+                boolean isReset) {
+            this(callId, offsets, removed, isReset, Map.of());
+        }
 
         /// Creates the event for a consumer that chooses its own partitions.
         public AlterOffsets(

@@ -310,6 +310,7 @@ final class ShareGroupTable {
                         case UNKNOWN_PARTITION -> GroupError.UNKNOWN_PARTITION;
                         case FENCED_EPOCH -> GroupError.FENCED_EPOCH;
                         case GROUP_FULL -> GroupError.GROUP_FULL;
+                        case POSITION_CHANGED -> GroupError.POSITION_CHANGED;
                         case GROUP_NOT_EMPTY -> GroupError.GROUP_NOT_EMPTY;
                         case COORDINATOR_FULL -> GroupError.COORDINATOR_FULL;
                         case DISK_RESERVE_LOW -> GroupError.DISK_RESERVE_LOW;

@@ -155,7 +155,7 @@ record TransactionalOffsets(
                                     commit.offsets().containsKey(each)
                                             && isFull(each, commit.producer().producerId()));
             case GroupEvent.StableOffsetFetch(_, var partitions) -> select(partitions);
-            case GroupEvent.AlterOffsets(_, var offsets, var removed, _) ->
+            case GroupEvent.AlterOffsets(_, var offsets, var removed, _, _) ->
                     select(each -> offsets.containsKey(each) || removed.contains(each));
             case GroupEvent.DeleteGroup _ when !hasMembers() -> select(_ -> true);
             default -> List.of();

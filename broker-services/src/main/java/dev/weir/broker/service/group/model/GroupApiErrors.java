@@ -134,6 +134,12 @@ public final class GroupApiErrors {
                             "the new coordinator of "
                                     + name
                                     + " is waiting for the state of a transaction; retry");
+            case POSITION_CHANGED ->
+                    ApiError.of(
+                            ErrorReason.PRECONDITION_FAILED,
+                            name
+                                    + " has moved since its offsets were shown, so nothing was"
+                                    + " reset; check its current offsets");
             case GROUP_NOT_EMPTY ->
                     ApiError.of(
                             ErrorReason.GROUP_NOT_EMPTY,

@@ -3,20 +3,25 @@ package dev.weir.broker.service.group.wire;
 
 import dev.weir.api.internal.v1.CommitInTransactionRequest;
 import dev.weir.api.internal.v1.SkippedRangeValue;
+import dev.weir.api.v1.CommitOffsetsRequest;
 import dev.weir.api.v1.FetchOffsetsResponse;
 import dev.weir.api.v1.SkippedRecordsRef;
 import dev.weir.broker.foundation.net.TopicRefs;
 import dev.weir.broker.foundation.security.RequestedPartition;
 import dev.weir.broker.service.group.core.CommittedOffset;
 import dev.weir.broker.service.group.core.SkippedRange;
+import dev.weir.broker.service.group.model.ExpectedOffset;
 import dev.weir.broker.service.group.model.FetchedOffset;
+import dev.weir.broker.service.group.model.OffsetChange;
 import dev.weir.broker.service.group.model.SkipAcknowledgement;
 import dev.weir.broker.service.group.model.TransactionalOffsetCommit;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.transaction.ProducerIdentity;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 
 /// Converts consumer group offsets to and from protobuf: responses to offset fetches, transactional
 /// offset commits that one node forwards to another, and skipped records.
@@ -108,6 +113,51 @@ public final class GroupOffsetMessages {
                                         GroupMembershipMessages.leaderEpoch(
                                                 each.hasLeaderEpoch(), each.getLeaderEpoch()),
                                         each.getMetadata()))
+                .toList();
+    }
+
+    /// Converts the preconditions of a request.
+    public static List<ExpectedOffset> expected(CommitOffsetsRequest request) {
+        return request.getExpectedList().stream()
+                .map(
+                        each ->
+                                new ExpectedOffset(
+                                        new RequestedPartition(
+                                                TopicRefs.key(each.getTopic()),
+                                                each.getPartition()),
+                                        each.hasOffset()
+                                                ? OptionalLong.of(each.getOffset())
+                                                : OptionalLong.empty()))
+                .toList();
+    }
+
+    /// Encodes the result of a reset.
+    public static List<dev.weir.api.v1.OffsetChange> encodeChanges(List<OffsetChange> changes) {
+        var messages = new ArrayList<dev.weir.api.v1.OffsetChange>();
+        for (var change : changes) {
+            var message =
+                    dev.weir.api.v1.OffsetChange.newBuilder()
+                            .setTopic(change.topic())
+                            .setPartition(change.partition())
+                            .setOffset(change.offset());
+            change.previousOffset().ifPresent(message::setPreviousOffset);
+            messages.add(message.build());
+        }
+        return messages;
+    }
+
+    /// Decodes the result of a reset.
+    public static List<OffsetChange> decodeChanges(List<dev.weir.api.v1.OffsetChange> messages) {
+        return messages.stream()
+                .map(
+                        each ->
+                                new OffsetChange(
+                                        each.getTopic(),
+                                        each.getPartition(),
+                                        each.hasPreviousOffset()
+                                                ? OptionalLong.of(each.getPreviousOffset())
+                                                : OptionalLong.empty(),
+                                        each.getOffset()))
                 .toList();
     }
 }

@@ -24,6 +24,8 @@ import dev.weir.broker.service.group.model.FetchedOffset;
 import dev.weir.broker.service.group.model.GroupApiErrors;
 import dev.weir.broker.service.group.model.GroupDetails;
 import dev.weir.broker.service.group.model.MemberStream;
+import dev.weir.broker.service.group.model.OffsetAlteration;
+import dev.weir.broker.service.group.model.OffsetChange;
 import dev.weir.broker.service.group.model.TransactionalOffsetCommit;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.time.Clock;
@@ -54,26 +56,39 @@ public record RemoteGroupClient(PeerClient peers) {
                 nodeId, caller, GroupServiceGrpc.getDeleteGroupMethod(), request, _ -> null);
     }
 
-    public CompletableFuture<Void> alterOffsets(
-            int nodeId,
-            RequestContext caller,
-            String group,
-            Map<TopicIdPartition, CommittedOffset> offsets,
-            Set<TopicIdPartition> removed,
-            boolean isReset) {
-        var request = CommitOffsetsRequest.newBuilder().setGroup(group).setIsReset(isReset);
-        offsets.forEach(
-                (id, offset) ->
-                        request.addOffsets(
-                                GroupMembershipMessages.offset(
-                                        TopicRefs.ref(id.topicId()), id.partition(), offset)));
-        for (var id : removed) {
+    public CompletableFuture<List<OffsetChange>> alterOffsets(
+            int nodeId, RequestContext caller, String group, OffsetAlteration change) {
+        var request =
+                CommitOffsetsRequest.newBuilder().setGroup(group).setIsReset(change.isReset());
+        change.offsets()
+                .forEach(
+                        (id, offset) ->
+                                request.addOffsets(
+                                        GroupMembershipMessages.offset(
+                                                TopicRefs.ref(id.topicId()),
+                                                id.partition(),
+                                                offset)));
+        change.expected()
+                .forEach(
+                        (id, offset) -> {
+                            var expected =
+                                    request.addExpectedBuilder()
+                                            .setTopic(TopicRefs.ref(id.topicId()))
+                                            .setPartition(id.partition());
+                            offset.ifPresent(expected::setOffset);
+                        });
+        for (var id : change.removed()) {
             request.addRemovedBuilder()
                     .setTopic(TopicRefs.ref(id.topicId()))
                     .setPartition(id.partition());
         }
         var method = GroupServiceGrpc.getCommitOffsetsMethod();
-        return peers.call(nodeId, caller, method, request.build(), _ -> null);
+        return peers.call(
+                nodeId,
+                caller,
+                method,
+                request.build(),
+                response -> GroupOffsetMessages.decodeChanges(response.getChangesList()));
     }
 
     /// Acknowledges a group's skipped records below the given offsets, through the internal API.

@@ -74,6 +74,7 @@ final class ShareRecordCodec {
             case ShareRecord.ResendOffset(_, var position) -> {
                 value.setResendOffset(position.offset());
                 position.leaderEpoch().ifPresent(value::setResendLeaderEpoch);
+                position.claim().map(ResendClaimCodec::encode).ifPresent(value::setResendClaim);
             }
             case ShareRecord.Header header ->
                     value.setHeader(
@@ -172,7 +173,8 @@ final class ShareRecordCodec {
                                     value.getResendOffset(),
                                     value.hasResendLeaderEpoch()
                                             ? OptionalInt.of(value.getResendLeaderEpoch())
-                                            : OptionalInt.empty()));
+                                            : OptionalInt.empty(),
+                                    ResendClaimCodec.decode(value.getResendClaim())));
             case ShareRecord.Key.OfHeader(var id) -> decodeHeader(id, value.getHeader());
             case ShareRecord.Key.OfPage(var id, int slot) ->
                     new ShareRecord.Page(

@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /// One attempt to copy records that a share group has given up to its dead-letter topic.
 ///
@@ -120,7 +121,7 @@ final class DeadLetterCopy {
         try (var transfer = new RecordTransfer(services, caller)) {
             var letters = buildLetters(transfer, source);
             step = "writing to partition " + target.partition() + " of the dead-letter topic";
-            transfer.append(Map.of(target, letters));
+            transfer.append(Map.of(target, letters), OptionalLong.empty());
             var offsets =
                     task.letters().stream()
                             .limit(letters.size())

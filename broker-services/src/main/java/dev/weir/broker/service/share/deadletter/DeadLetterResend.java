@@ -4,49 +4,53 @@ package dev.weir.broker.service.share.deadletter;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
-import dev.weir.broker.foundation.error.MessageSanitizer;
-import dev.weir.broker.foundation.security.Authorizer.Operation;
-import dev.weir.broker.foundation.security.RequestedTopic;
-import dev.weir.broker.foundation.security.ResolvedTopic;
+import dev.weir.broker.service.group.share.core.ResendPosition;
 import dev.weir.broker.service.group.share.core.ShareEvent;
+import dev.weir.broker.service.group.share.core.ShareResult;
 import dev.weir.broker.service.share.model.DeadLetterService;
 import dev.weir.broker.service.share.model.ShareCoordinator;
 import dev.weir.broker.service.share.model.ShareGroupDetails;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.common.config.GroupConfigKeys;
 import dev.weir.record.Record;
 import dev.weir.time.Clock;
 
 import org.jspecify.annotations.Nullable;
 
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
+import java.util.Optional;
 
-/// One step of sending a share group's dead letters back to their source partitions.
+/// One step of sending a share group's dead letters back to their source partitions, each once.
 ///
-/// The group stores how far each partition of the dead-letter topic has been resent. That offset is
-/// saved after the records are appended, so a failure can repeat records but not skip them.
+/// The group stores how far each partition of the dead-letter topic has been resent, and changes
+/// that position only for a caller that knows the current one. A range of letters takes three
+/// steps:
+///
+/// 1. The caller stores a *claim* with the end of the range and a new producer id.
+/// 2. It appends the records with that id.
+/// 3. It moves the position to the end of the range.
+///
+/// A caller that finds a claim performs steps 2 and 3 itself, whether the first caller has failed
+/// or is still running. The source partitions recognize the producer id, and store the records
+/// once. No caller therefore holds a lock or waits for another. The caller that succeeds in step 3
+/// counts the letters.
+///
+/// Records can be repeated, but never skipped, if a claim stays unfinished until the partitions
+/// have dropped its producer id, or if some of its letters can no longer be sent.
 ///
 /// Unless the caller asks to skip them, resending stops at a letter that [DeadLetterResolver] finds
 /// invalid. A step that has counted letters ends normally there, so that its counts reach the
 /// caller, and the next step reports the error. Not thread-safe.
 final class DeadLetterResend {
 
-    /// The most dead letters of one step.
+    /// The most dead letters of one step, unless it finishes the claim of another caller.
     static final int MAX_RECORDS = 500;
 
     /// A step that has made progress ends after this time.
-    private static final long STEP_MS = 2_000;
+    static final long STEP_MS = 2_000;
 
-    private final RecordTransfer.Services services;
     private final ShareCoordinator coordinator;
     private final RecordTransfer transfer;
     private final ShareGroupDetails details;
-    private final String group;
     private final int maxRecords;
     private final boolean skipsInvalid;
     private final DeadLetterResolver resolver;
@@ -63,30 +67,25 @@ final class DeadLetterResend {
             ShareGroupDetails details,
             int maxRecords,
             boolean skipsInvalid) {
-        this.services = services;
         this.coordinator = coordinator;
         this.transfer = transfer;
         this.details = details;
-        this.group = details.group().name();
         this.maxRecords = maxRecords;
         this.skipsInvalid = skipsInvalid;
         this.resolver = new DeadLetterResolver(services, transfer, details);
     }
 
     /// Runs the step, and blocks until it has ended; see [DeadLetterService#resend].
-    DeadLetterService.ResendStep run(List<Long> requestedEnds) {
-        var topic = deadLetterTopic();
-        if (requestedEnds.size() > topic.partitionCount()) {
+    ///
+    /// @param cursors one for each partition of the dead-letter topic
+    DeadLetterService.ResendStep run(List<ResendCursor> cursors, List<Long> requestedEnds) {
+        if (requestedEnds.size() > cursors.size()) {
             throw new ApiException(
                     ApiError.badField(
                             "end_offsets",
                             "has %d entries, but the dead-letter topic has %d partitions"
-                                    .formatted(requestedEnds.size(), topic.partitionCount())));
+                                    .formatted(requestedEnds.size(), cursors.size())));
         }
-        var cursors =
-                IntStream.range(0, topic.partitionCount())
-                        .mapToObj(number -> new ResendCursor(transfer, topic.partition(number)))
-                        .toList();
         var ends =
                 requestedEnds.isEmpty()
                         ? cursors.stream().map(ResendCursor::endOffset).toList()
@@ -94,52 +93,38 @@ final class DeadLetterResend {
         for (int number = 0; number < ends.size(); number++) {
             var cursor = cursors.get(number);
             long end = Math.min(ends.get(number), cursor.endOffset());
-            long offset =
-                    cursor.startOffset(details.group().resendOffsets().get(cursor.partition()));
+            var stored = cursor.storedPosition(details);
+            long offset = cursor.startOffset(stored);
             while (offset < end) {
                 if (invalidLetter != null && resent + skipped == 0) {
                     throw new ApiException(invalidLetter);
                 }
-                if (invalidLetter != null || isFull()) {
+                if (invalidLetter != null || isFull(0)) {
                     return new DeadLetterService.ResendStep(resent, skipped, ends, false);
                 }
-                offset = resendRange(cursor, offset, end);
+                stored =
+                        stored.claim().isPresent()
+                                ? finishClaim(cursor, stored, offset)
+                                : resendRange(cursor, stored, offset, end);
+                offset = cursor.startOffset(stored);
+                transfer.releaseMemory();
                 hasProgress = true;
             }
         }
         return new DeadLetterService.ResendStep(resent, skipped, ends, true);
     }
 
-    private ResolvedTopic deadLetterTopic() {
-        var key = GroupConfigKeys.DEAD_LETTER_TOPIC;
-        var name = services.groupSetting(services.metadata().image(), group, key);
-        if (name.isEmpty()) {
-            throw new ApiException(
-                    ApiError.badField(
-                            "group",
-                            MessageSanitizer.quote(group)
-                                    + " has no dead-letter topic; set "
-                                    + key.name()));
-        }
-        services.access().requireTopicsOfGroup(transfer.caller(), group, Stream.of(name));
-        return ResolvedTopic.of(
-                services.access()
-                        .resolveTopic(
-                                services.metadata().image(),
-                                new RequestedTopic.ByName(name),
-                                transfer.caller(),
-                                Operation.READ));
-    }
-
-    /// Resends the dead letters of one read, and returns the offset at which to continue.
-    private long resendRange(ResendCursor cursor, long offset, long end) {
+    /// Resends the dead letters of one read, unless another caller is faster. Returns the group's
+    /// position afterwards.
+    private ResendPosition resendRange(
+            ResendCursor cursor, ResendPosition stored, long offset, long end) {
+        var batch = new ResendBatch(transfer);
         var range = cursor.read(offset, MAX_RECORDS);
-        var records = new TreeMap<TopicIdPartition, List<Record>>();
         long next = range.nextOffset();
         for (var letter : range.records()) {
             if (letter.offset() >= end
-                    || isFull()
-                    || !collect(cursor.partition(), letter, records)) {
+                    || isFull(batch.resent() + batch.skipped())
+                    || !collect(cursor, letter, batch, skipsInvalid)) {
                 next = letter.offset();
                 break;
             }
@@ -149,31 +134,90 @@ final class DeadLetterResend {
                 break;
             }
         }
-        if (next > offset) {
-            var progress =
-                    new ShareEvent.SaveResendOffset(cursor.partition(), cursor.positionAt(next));
-            transfer.append(records);
-            transfer.await(coordinator.saveResendOffset(group, progress, transfer.caller()));
+        if (next == offset) {
+            return stored;
         }
-        return next;
+        if (batch.resent() == 0) {
+            return advance(cursor, stored, next, batch);
+        }
+        var claim = new ResendPosition.Claim(next, transfer.newProducerId(), batch.checksum());
+        var claimed = stored.withClaim(Optional.of(claim));
+        var conflict = save(cursor, stored, claimed);
+        if (conflict.isPresent()) {
+            return conflict.get();
+        }
+        batch.append(claim.producerId());
+        return advance(cursor, claimed, next, batch);
     }
 
-    /// Adds a letter's record to `records`, or skips it. Returns false if the step must end at it.
+    /// Repeats the work of the caller that has stored a claim. Returns the group's position
+    /// afterwards.
+    private ResendPosition finishClaim(ResendCursor cursor, ResendPosition claimed, long offset) {
+        var claim = claimed.claim().orElseThrow();
+        var batch = new ResendBatch(transfer);
+        boolean isSame = claim.endOffset() <= transfer.bounds(cursor.partition()).highWatermark();
+        for (long next = offset; isSame && next < claim.endOffset(); ) {
+            var range = cursor.read(next, MAX_RECORDS);
+            // The first caller has decided which letters to skip, and the checksum shows whether
+            // these are the same.
+            isSame =
+                    range.records().stream()
+                            .takeWhile(letter -> letter.offset() < claim.endOffset())
+                            .allMatch(letter -> collect(cursor, letter, batch, true));
+            next = range.nextOffset();
+        }
+        if (!isSame || batch.checksum() != claim.checksum()) {
+            // With the same producer id, a partition could mistake other records for a repetition.
+            var released = claimed.withClaim(Optional.empty());
+            return save(cursor, claimed, released).orElse(released);
+        }
+        batch.append(claim.producerId());
+        return advance(cursor, claimed, claim.endOffset(), batch);
+    }
+
+    private ResendPosition advance(
+            ResendCursor cursor, ResendPosition stored, long offset, ResendBatch batch) {
+        var next = cursor.positionAt(offset);
+        var conflict = save(cursor, stored, next);
+        if (conflict.isEmpty()) {
+            resent += batch.resent();
+            skipped += batch.skipped();
+        }
+        return conflict.orElse(next);
+    }
+
+    /// Replaces the group's position if it is `expected`. Otherwise returns the one that it has.
+    private Optional<ResendPosition> save(
+            ResendCursor cursor, ResendPosition expected, ResendPosition next) {
+        var event =
+                new ShareEvent.SaveResendOffset(cursor.partition(), next, Optional.of(expected));
+        var result =
+                transfer.await(
+                        coordinator.saveResendOffset(
+                                details.group().name(), event, transfer.caller()));
+        if (result instanceof ShareResult.ResendConflict(var current)) {
+            // The other caller may have skipped the letter.
+            invalidLetter = null;
+            return Optional.of(current);
+        }
+        return Optional.empty();
+    }
+
+    /// Adds a letter to `batch`, or skips it. Returns false if the range must end before it.
     private boolean collect(
-            TopicIdPartition partition,
-            Record letter,
-            Map<TopicIdPartition, List<Record>> records) {
+            ResendCursor cursor, Record letter, ResendBatch batch, boolean maySkip) {
         switch (resolver.resolve(letter)) {
-            case DeadLetterResolver.Resendable(var source, var record) -> {
-                records.computeIfAbsent(source, _ -> new ArrayList<>()).add(record);
-                resent++;
+            case DeadLetterResolver.Resendable resolved -> {
+                return batch.tryAdd(letter, resolved);
             }
-            case DeadLetterResolver.Invalid(var cause) when !skipsInvalid ->
-                    invalidLetter = invalid(partition, letter.offset(), cause);
-            case DeadLetterResolver.Invalid _, DeadLetterResolver.SourceGone _ -> skipped++;
+            case DeadLetterResolver.Invalid(var cause) when !maySkip -> {
+                invalidLetter = invalid(cursor.partition(), letter.offset(), cause);
+                return false;
+            }
+            case DeadLetterResolver.Invalid _, DeadLetterResolver.SourceGone _ -> batch.skip();
             case DeadLetterResolver.Unrelated _ -> {}
         }
-        return invalidLetter == null;
+        return true;
     }
 
     private static ApiError invalid(TopicIdPartition partition, long offset, String cause) {
@@ -184,8 +228,9 @@ final class DeadLetterResend {
                         .formatted(offset, partition.partition(), cause));
     }
 
-    private boolean isFull() {
-        return resent + skipped >= maxRecords
+    /// @param collected the letters that are not counted yet
+    private boolean isFull(int collected) {
+        return resent + skipped + collected >= maxRecords
                 || (hasProgress && Clock.SYSTEM.monotonicMs() >= endMs);
     }
 }

@@ -23,6 +23,7 @@ import dev.weir.broker.service.fetch.model.ResponseRecord;
 import dev.weir.broker.service.produce.ProduceBatchListener;
 import dev.weir.broker.service.produce.ProduceService;
 import dev.weir.broker.service.produce.ProduceSession;
+import dev.weir.broker.service.produce.ProducerIdService;
 import dev.weir.broker.service.produce.validation.InvalidRecordErrors;
 import dev.weir.broker.service.share.ShareLogReader;
 import dev.weir.broker.service.share.model.PartitionBatches;
@@ -35,6 +36,7 @@ import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
 import dev.weir.record.Compression;
 import dev.weir.record.Record;
+import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.record.RecordBatchFormat;
 import dev.weir.replica.core.fetch.IsolationLevel;
@@ -50,6 +52,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -78,6 +81,7 @@ final class RecordTransfer implements AutoCloseable {
             FetchService fetch,
             ShareLogReader logs,
             ProduceService produce,
+            ProducerIdService producerIds,
             RequestResources resources) {
 
         boolean isCompacted(ClusterImage image, UUID topicId) {
@@ -214,9 +218,23 @@ final class RecordTransfer implements AutoCloseable {
         }
     }
 
+    /// Releases the memory of the preceding reads.
+    void releaseMemory() {
+        memory.release();
+    }
+
+    /// Returns a new id for [#append].
+    long newProducerId() {
+        return await(services.producerIds().allocate(caller)).producerId();
+    }
+
     /// Appends records in order with new timestamps, and waits until all in-sync replicas have
     /// them. After a failure, some may be stored. Releases the memory of the preceding reads.
-    void append(Map<TopicIdPartition, List<Record>> records) {
+    ///
+    /// @param producerId if present, a partition ignores the records if it has stored them with
+    ///   this id before. The id must be used for no others, and those of a partition must fit one
+    ///   batch
+    void append(Map<TopicIdPartition, List<Record>> records, OptionalLong producerId) {
         var quotas = services.resources().quotas();
         var throttle = quotas.throttle(QuotaKey.PRODUCER_BYTE_RATE, caller, "");
         var _ = await(quotas.delay(throttle, caller));
@@ -225,6 +243,8 @@ final class RecordTransfer implements AutoCloseable {
             records.forEach(
                     (partition, each) -> {
                         for (var batch : batches(each, maxBatchBytes(partition.topicId()))) {
+                            producerId.ifPresent(
+                                    id -> RecordBatch.stampProducer(batch, 0, id, (short) 0, 0));
                             memory.add(batch.capacity());
                             throttle.charge(batch.limit());
                             appends.add(submit(session, partition, batch));
@@ -275,11 +295,12 @@ final class RecordTransfer implements AutoCloseable {
     }
 
     /// Returns an upper bound for the size of a batch that contains only this record.
-    private static int batchBytes(Record record) {
+    static int batchBytes(Record record) {
         return Math.toIntExact(RecordBatchFormat.HEADER_BYTES + RecordCopies.sizeOf(record));
     }
 
-    private int maxBatchBytes(UUID topicId) {
+    /// Returns the `max.message.bytes` of a topic.
+    int maxBatchBytes(UUID topicId) {
         return services.configs().maxMessageBytes(services.metadata().image(), topicId);
     }
 

@@ -6,9 +6,8 @@ import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.ErrorReason;
 import dev.weir.broker.service.fetch.model.ReadBounds;
 import dev.weir.broker.service.group.share.core.ResendPosition;
+import dev.weir.broker.service.share.model.ShareGroupDetails;
 import dev.weir.common.TopicIdPartition;
-
-import org.jspecify.annotations.Nullable;
 
 import java.util.OptionalInt;
 
@@ -43,11 +42,14 @@ final class ResendCursor {
         return bounds.highWatermark();
     }
 
+    /// Returns the position that a description of the group has for this partition.
+    ResendPosition storedPosition(ShareGroupDetails details) {
+        return details.group().resendOffsets().getOrDefault(partition, ResendPosition.NONE);
+    }
+
     /// Returns the offset below which all letters are known to have been resent or deleted.
-    long startOffset(@Nullable ResendPosition stored) {
-        return stored != null && stored.isValid(this::epochAt)
-                ? stored.offset()
-                : bounds.logStartOffset();
+    long startOffset(ResendPosition stored) {
+        return stored.isValid(this::epochAt) ? stored.offset() : bounds.logStartOffset();
     }
 
     /// See [RecordTransfer#read].

@@ -18,6 +18,6 @@ public interface ShareCoordinator {
             String group, ShareEvent event, RequestContext caller);
 
     /// Stores the progress of resending at the coordinator, on any node.
-    CompletableFuture<Void> saveResendOffset(
+    CompletableFuture<ShareResult> saveResendOffset(
             String group, ShareEvent.SaveResendOffset event, RequestContext caller);
 }

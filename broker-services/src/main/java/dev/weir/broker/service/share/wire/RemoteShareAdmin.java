@@ -43,24 +43,19 @@ public record RemoteShareAdmin(PeerClient peers) {
     }
 
     /// See [ShareAdminService#resetOffsets].
-    public CompletableFuture<SortedMap<Integer, ApiError>> resetOffsets(
+    public CompletableFuture<ShareAdminService.ResetResult> resetOffsets(
             int nodeId,
             String group,
             List<ShareAdminService.StartOffset> offsets,
             RequestContext caller) {
         var request = ResetShareOffsetsRequest.newBuilder().setGroup(group);
-        for (var each : offsets) {
-            request.addOffsetsBuilder()
-                    .setTopic(each.topic())
-                    .setPartition(each.partition())
-                    .setOffset(each.offset());
-        }
+        offsets.forEach(each -> request.addOffsets(ShareAdminMessages.encodeOffset(each)));
         return peers.call(
                 nodeId,
                 caller,
                 ShareGroupServiceGrpc.getResetShareOffsetsMethod(),
                 request.build(),
-                response -> ShareAdminMessages.decodeFailures(response.getFailuresList()));
+                ShareAdminMessages::decodeReset);
     }
 
     /// See [ShareAdminService#giveUp].

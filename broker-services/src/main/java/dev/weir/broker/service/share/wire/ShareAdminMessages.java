@@ -1,29 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.share.wire;
 
+import com.google.protobuf.ByteString;
+
 import dev.weir.api.v1.DescribeShareGroupResponse;
 import dev.weir.api.v1.ListShareGroupsResponse;
 import dev.weir.api.v1.ResetShareOffsetsRequest;
+import dev.weir.api.v1.ResetShareOffsetsResponse;
 import dev.weir.api.v1.ShareBacklog;
 import dev.weir.api.v1.ShareGroupMember;
 import dev.weir.api.v1.ShareGroupPartition;
 import dev.weir.api.v1.ShareOffsetFailure;
 import dev.weir.api.v1.SharePartitionLimit;
+import dev.weir.api.v1.ShareStartOffset;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.broker.foundation.net.TopicRefs;
 import dev.weir.broker.service.group.share.core.ResendPosition;
 import dev.weir.broker.service.group.share.core.ShareGroupSnapshot;
+import dev.weir.broker.service.group.share.core.SharePosition;
+import dev.weir.broker.service.group.wire.GroupOffsetMessages;
 import dev.weir.broker.service.share.model.ShareAdminService;
 import dev.weir.broker.service.share.model.ShareGroupDetails;
 import dev.weir.common.TopicIdPartition;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.UUID;
 
 /// Converts the values of [ShareAdminService] to and from the messages of the public gRPC API,
 /// which nodes also use to forward these requests. Stateless.
@@ -49,12 +57,60 @@ public final class ShareAdminMessages {
     /// Decodes the offsets of a reset.
     public static List<ShareAdminService.StartOffset> decodeOffsets(
             ResetShareOffsetsRequest request) {
-        return request.getOffsetsList().stream()
-                .map(
-                        each ->
-                                new ShareAdminService.StartOffset(
-                                        each.getTopic(), each.getPartition(), each.getOffset()))
-                .toList();
+        return request.getOffsetsList().stream().map(ShareAdminMessages::decodeOffset).toList();
+    }
+
+    private static ShareAdminService.StartOffset decodeOffset(ShareStartOffset message) {
+        var expected = message.getExpected();
+        var position =
+                new SharePosition(
+                        expected.hasStartOffset()
+                                ? OptionalLong.of(expected.getStartOffset())
+                                : OptionalLong.empty(),
+                        expected.getTotalFinished());
+        return new ShareAdminService.StartOffset(
+                message.getTopic(),
+                message.getPartition(),
+                message.getOffset(),
+                decodeTopicId(message.getTopicId()),
+                message.hasExpected() ? Optional.of(position) : Optional.empty());
+    }
+
+    /// Decodes a topic id that may be left empty.
+    public static Optional<UUID> decodeTopicId(ByteString bytes) {
+        return bytes.isEmpty() ? Optional.empty() : Optional.of(TopicRefs.id(bytes));
+    }
+
+    static ShareStartOffset encodeOffset(ShareAdminService.StartOffset offset) {
+        var message =
+                ShareStartOffset.newBuilder()
+                        .setTopic(offset.topic())
+                        .setPartition(offset.partition())
+                        .setOffset(offset.offset());
+        offset.topicId().map(TopicRefs::bytes).ifPresent(message::setTopicId);
+        offset.expected()
+                .ifPresent(
+                        position -> {
+                            var expected =
+                                    message.getExpectedBuilder()
+                                            .setTotalFinished(position.totalFinished());
+                            position.startOffset().ifPresent(expected::setStartOffset);
+                        });
+        return message.build();
+    }
+
+    /// Encodes the result of a reset.
+    public static ResetShareOffsetsResponse encodeReset(ShareAdminService.ResetResult result) {
+        return ResetShareOffsetsResponse.newBuilder()
+                .addAllFailures(encodeFailures(result.errors()))
+                .addAllChanges(GroupOffsetMessages.encodeChanges(result.changes()))
+                .build();
+    }
+
+    static ShareAdminService.ResetResult decodeReset(ResetShareOffsetsResponse response) {
+        return new ShareAdminService.ResetResult(
+                decodeFailures(response.getFailuresList()),
+                GroupOffsetMessages.decodeChanges(response.getChangesList()));
     }
 
     /// Encodes the errors of a request's entries, by index.

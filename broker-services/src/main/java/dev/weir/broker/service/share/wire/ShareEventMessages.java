@@ -2,7 +2,9 @@
 package dev.weir.broker.service.share.wire;
 
 import dev.weir.api.internal.v1.GroupPartitionKey;
+import dev.weir.api.internal.v1.ResendPositionMessage;
 import dev.weir.api.internal.v1.SaveResendOffsetRequest;
+import dev.weir.api.internal.v1.SaveResendOffsetResponse;
 import dev.weir.api.internal.v1.ShareAckMessage;
 import dev.weir.api.internal.v1.ShareAckType;
 import dev.weir.api.internal.v1.ShareAcquisitionMessage;
@@ -28,6 +30,7 @@ import dev.weir.broker.service.group.share.core.ShareDemand;
 import dev.weir.broker.service.group.share.core.ShareEvent;
 import dev.weir.broker.service.group.share.core.ShareResult;
 import dev.weir.broker.service.group.share.core.ShareSessionId;
+import dev.weir.broker.service.group.wire.ResendClaimCodec;
 import dev.weir.common.TopicIdPartition;
 
 import java.util.ArrayList;
@@ -90,7 +93,40 @@ public final class ShareEventMessages {
                         .setPartition(ShareLogMessages.encode(event.partition()))
                         .setOffset(event.position().offset());
         event.position().leaderEpoch().ifPresent(message::setLeaderEpoch);
+        event.position().claim().map(ResendClaimCodec::encode).ifPresent(message::setClaim);
+        event.expected().map(ShareEventMessages::encodePosition).ifPresent(message::setExpected);
         return message.build();
+    }
+
+    /// Encodes the result of storing the progress of resending.
+    public static SaveResendOffsetResponse encodeSaved(ShareResult result) {
+        var message = SaveResendOffsetResponse.newBuilder().setStoresLeaderEpoch(true);
+        if (result instanceof ShareResult.ResendConflict(var current)) {
+            message.setConflict(encodePosition(current));
+        }
+        return message.build();
+    }
+
+    static ShareResult decodeSaved(SaveResendOffsetResponse message) {
+        return message.hasConflict()
+                ? new ShareResult.ResendConflict(decodePosition(message.getConflict()))
+                : new ShareResult.Done();
+    }
+
+    private static ResendPositionMessage encodePosition(ResendPosition position) {
+        var message = ResendPositionMessage.newBuilder().setOffset(position.offset());
+        position.leaderEpoch().ifPresent(message::setLeaderEpoch);
+        position.claim().map(ResendClaimCodec::encode).ifPresent(message::setClaim);
+        return message.build();
+    }
+
+    private static ResendPosition decodePosition(ResendPositionMessage message) {
+        return new ResendPosition(
+                message.getOffset(),
+                message.hasLeaderEpoch()
+                        ? OptionalInt.of(message.getLeaderEpoch())
+                        : OptionalInt.empty(),
+                ResendClaimCodec.decode(message.getClaim()));
     }
 
     /// Encodes the result of a heartbeat.
@@ -235,7 +271,11 @@ public final class ShareEventMessages {
                         message.getOffset(),
                         message.hasLeaderEpoch()
                                 ? OptionalInt.of(message.getLeaderEpoch())
-                                : OptionalInt.empty()));
+                                : OptionalInt.empty(),
+                        ResendClaimCodec.decode(message.getClaim())),
+                message.hasExpected()
+                        ? Optional.of(decodePosition(message.getExpected()))
+                        : Optional.empty());
     }
 
     static ShareResult.Membership decode(ShareHeartbeatResponse message) {

@@ -61,7 +61,7 @@ public record SharePeerClient(PeerClient peers) {
                 caller,
                 SharePeerServiceGrpc.getSaveResendOffsetMethod(),
                 ShareEventMessages.encode(group, event),
-                _ -> new ShareResult.Done());
+                ShareEventMessages::decodeSaved);
     }
 
     /// Scans at a partition's leader.

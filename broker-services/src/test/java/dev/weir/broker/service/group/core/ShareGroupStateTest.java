@@ -48,7 +48,7 @@ class ShareGroupStateTest {
     void resendPositionSurvivesFailoverWithOrWithoutItsEpoch() {
         for (var epoch : List.of(OptionalInt.empty(), OptionalInt.of(0))) {
             var position = new ResendPosition(3, epoch);
-            group.call(new ShareEvent.SaveResendOffset(PARTITION, position));
+            group.call(new ShareEvent.SaveResendOffset(PARTITION, position, Optional.empty()));
 
             group.failOver();
 
@@ -95,7 +95,7 @@ class ShareGroupStateTest {
         long callId = session.await();
         group.call(
                 new ShareEvent.SaveResendOffset(
-                        PARTITION, new ResendPosition(3, OptionalInt.of(0))));
+                        PARTITION, new ResendPosition(3, OptionalInt.of(0)), Optional.empty()));
         group.call(heartbeat(-1));
 
         assertThat(delete()).isEmpty();

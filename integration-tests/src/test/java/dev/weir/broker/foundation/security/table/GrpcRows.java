@@ -308,6 +308,7 @@ record GrpcRows(SecretTopicCluster cluster) {
                                 ShareGroupServiceGrpc.getGiveUpRecordMethod(),
                                 active + " topic: '{topic}' offset: 1000000")
                         .with(ROUTED),
+                request(ShareGroupServiceGrpc.getCountDeadLettersMethod(), active).with(ROUTED),
                 request(ShareGroupServiceGrpc.getResendDeadLettersMethod(), active).with(ROUTED));
     }
 

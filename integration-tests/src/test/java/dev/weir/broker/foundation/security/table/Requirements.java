@@ -110,6 +110,8 @@ final class Requirements {
                 grpc("ShareGroupService/ResetShareOffsets", "READ group", "READ topic"),
                 grpc("ShareGroupService/DeleteShareOffsets", "DELETE group", "READ topic"),
                 grpc("ShareGroupService/GiveUpRecord", "READ group", "READ topic"),
+                grpc("ShareGroupService/CountDeadLetters", "READ group")
+                        .note("Also needs `READ` on the dead-letter topic."),
                 grpc("ShareGroupService/ResendDeadLetters", "READ group")
                         .note(
                                 "Also needs `READ` on the dead-letter topic, and `WRITE` on the"

@@ -74,6 +74,15 @@ public record GroupLag(
         return new Measurement(lagMs, partitions.stream().allMatch(PartitionLag::isTimeLagKnown));
     }
 
+    /// Returns whether the members have left a record waiting for so long that it is a problem even
+    /// if the lag does not grow. Partitions that no member of a consumer group owns do not count.
+    public boolean isLagging() {
+        return summary.members() > 0
+                && partitions.stream()
+                        .filter(each -> share.isPresent() || !each.owner.isEmpty())
+                        .anyMatch(each -> LagThresholds.isReached(each.lagMs, false));
+    }
+
     /// Returns [ShareProgress#problemCodes], or none for a consumer group.
     public List<String> shareProblemCodes() {
         return share.map(ShareProgress::problemCodes).orElse(List.of());

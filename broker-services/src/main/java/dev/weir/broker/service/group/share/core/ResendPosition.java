@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.group.share.core;
 
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.LongFunction;
 
@@ -10,7 +11,28 @@ import java.util.function.LongFunction;
 /// @param offset the first offset that has not been resent
 /// @param leaderEpoch the epoch of the batch that contained the preceding offset, which shows
 ///   whether the log still has the same letters; empty if unknown
-public record ResendPosition(long offset, OptionalInt leaderEpoch) {
+/// @param claim the letters after the position that may have been appended already
+public record ResendPosition(long offset, OptionalInt leaderEpoch, Optional<Claim> claim) {
+
+    /// The position in a partition for which none is stored.
+    public static final ResendPosition NONE = new ResendPosition(0, OptionalInt.empty());
+
+    /// A range of letters that is being resent. Every caller appends it with the same producer id,
+    /// so that the source partitions store it once.
+    ///
+    /// @param endOffset the end of the range, exclusive
+    /// @param checksum identifies the letters in the range that are appended, and their partitions
+    public record Claim(long endOffset, long producerId, int checksum) {}
+
+    /// Creates a position without a claim.
+    public ResendPosition(long offset, OptionalInt leaderEpoch) {
+        this(offset, leaderEpoch, Optional.empty());
+    }
+
+    /// Returns this position with another claim, or with none.
+    public ResendPosition withClaim(Optional<Claim> other) {
+        return new ResendPosition(offset, leaderEpoch, other);
+    }
 
     /// Returns whether the log still has the letters that were resent. Two logs that have the same
     /// epoch at an offset are equal up to that offset, however many elections separate them.

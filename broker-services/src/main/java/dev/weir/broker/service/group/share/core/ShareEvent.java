@@ -4,6 +4,7 @@ package dev.weir.broker.service.group.share.core;
 import dev.weir.common.TopicIdPartition;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -75,12 +76,27 @@ public sealed interface ShareEvent {
             implements ShareEvent {}
 
     /// Stores the offset in a partition of the dead-letter topic at which resending continues.
-    record SaveResendOffset(TopicIdPartition partition, ResendPosition position)
+    ///
+    /// @param expected if present and not the stored position, nothing is stored, and the event
+    ///   gets a [ShareResult.ResendConflict]
+    record SaveResendOffset(
+            TopicIdPartition partition, ResendPosition position, Optional<ResendPosition> expected)
             implements ShareEvent {}
 
     /// Restarts partitions at the given offsets, and discards their unfinished records. The group
-    /// must have no members, and is created if necessary.
-    record ResetOffsets(SortedMap<TopicIdPartition, Long> offsets) implements ShareEvent {}
+    /// must have no members, and is created if necessary. Gets a [ShareResult.OffsetsReset].
+    ///
+    /// @param expected the positions that must be unchanged, for partitions of `offsets`
+    record ResetOffsets(
+            SortedMap<TopicIdPartition, Long> offsets,
+            Map<TopicIdPartition, SharePosition> expected)
+            implements ShareEvent {
+
+        /// Creates an event without a precondition.
+        public ResetOffsets(SortedMap<TopicIdPartition, Long> offsets) {
+            this(offsets, Map.of());
+        }
+    }
 
     /// Deletes all state of these topics. The group must have no members.
     record DeleteOffsets(SortedSet<UUID> topics) implements ShareEvent {}

@@ -101,9 +101,8 @@ public final class ShareGroup {
                         .ifPresent(found -> found.onDeadLettersCopied(outcome));
                 complete(callId, Optional.empty());
             }
-            case ShareEvent.SaveResendOffset(var id, var position) ->
-                    complete(callId, saveResendOffset(id, position));
-            case ShareEvent.ResetOffsets(var offsets) -> complete(callId, resetOffsets(offsets));
+            case ShareEvent.SaveResendOffset save -> onSaveResendOffset(callId, save);
+            case ShareEvent.ResetOffsets reset -> onResetOffsets(callId, reset);
             case ShareEvent.DeleteOffsets(var topicIds) ->
                     complete(callId, deleteOffsets(topicIds));
             case ShareEvent.GiveUp(var id, long offset) -> {
@@ -193,10 +192,37 @@ public final class ShareGroup {
         return Optional.empty();
     }
 
-    private Optional<ShareGroupError> resetOffsets(SortedMap<TopicIdPartition, Long> offsets) {
-        if (!members.isEmpty()) {
-            return Optional.of(ShareGroupError.GROUP_NOT_EMPTY);
+    private void onResetOffsets(long callId, ShareEvent.ResetOffsets reset) {
+        var previous = new TreeMap<TopicIdPartition, SharePosition>();
+        boolean hasMoved = false;
+        for (var entry : reset.offsets().entrySet()) {
+            var id = entry.getKey();
+            var position =
+                    partition(id)
+                            .map(found -> SharePosition.of(found.snapshot()))
+                            .orElse(SharePosition.NOT_STARTED);
+            previous.put(id, position);
+            // A position that is the requested one already passes, so that a request can be
+            // repeated.
+            hasMoved |=
+                    !position.equals(reset.expected().getOrDefault(id, position))
+                            && !position.isResetTo(entry.getValue());
         }
+        Optional<ShareGroupError> error;
+        if (!members.isEmpty()) {
+            error = Optional.of(ShareGroupError.GROUP_NOT_EMPTY);
+        } else {
+            error =
+                    hasMoved
+                            ? Optional.of(ShareGroupError.POSITION_CHANGED)
+                            : resetOffsets(reset.offsets());
+        }
+        error.ifPresentOrElse(
+                found -> host.reject(callId, found),
+                () -> host.respond(callId, new ShareResult.OffsetsReset(previous)));
+    }
+
+    private Optional<ShareGroupError> resetOffsets(SortedMap<TopicIdPartition, Long> offsets) {
         var names = new TreeSet<String>();
         long growthBytes = 0;
         for (var id : offsets.keySet()) {
@@ -221,6 +247,15 @@ public final class ShareGroup {
         topicIds.forEach(topics::delete);
         removeResendOffsets(id -> topicIds.contains(id.topicId()));
         return Optional.empty();
+    }
+
+    private void onSaveResendOffset(long callId, ShareEvent.SaveResendOffset save) {
+        var current = resendOffsets.getOrDefault(save.partition(), ResendPosition.NONE);
+        if (save.expected().orElse(current).equals(current)) {
+            complete(callId, saveResendOffset(save.partition(), save.position()));
+        } else {
+            host.respond(callId, new ShareResult.ResendConflict(current));
+        }
     }
 
     private Optional<ShareGroupError> saveResendOffset(

@@ -15,6 +15,8 @@ public enum ShareGroupError {
     GROUP_FULL,
     /// The change requires a group without members.
     GROUP_NOT_EMPTY,
+    /// The position of the group is not the one that a reset expects.
+    POSITION_CHANGED,
     /// The caller has used up its share of the coordinator's memory.
     COORDINATOR_FULL,
     /// The disk is nearly full, and the caller has used up its part of the reserve.

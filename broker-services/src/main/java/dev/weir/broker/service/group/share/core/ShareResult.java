@@ -16,6 +16,14 @@ public sealed interface ShareResult {
     /// A success without data.
     record Done() implements ShareResult {}
 
+    /// The result of a reset.
+    ///
+    /// @param previous the position of each partition before the reset
+    record OffsetsReset(Map<TopicIdPartition, SharePosition> previous) implements ShareResult {}
+
+    /// Another caller has changed the position of resending to `current`.
+    record ResendConflict(ResendPosition current) implements ShareResult {}
+
     /// A member's state. Its epoch rises whenever its assignment changes.
     ///
     /// @param epoch -1 after leaving

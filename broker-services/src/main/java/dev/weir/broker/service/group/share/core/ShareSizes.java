@@ -10,7 +10,7 @@ public final class ShareSizes {
 
     static final int GROUP_BYTES = 1_800;
     static final int SESSION_BYTES = 512;
-    static final int RESEND_OFFSET_BYTES = 128;
+    static final int RESEND_OFFSET_BYTES = 192;
     static final int RECORD_BYTES = 160;
 
     /// The additional heap for each record of a partition that is ordered by key. A blocked record

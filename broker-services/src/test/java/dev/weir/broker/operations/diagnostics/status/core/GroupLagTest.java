@@ -165,4 +165,26 @@ class GroupLagTest {
         assertThat(samples.get(2).producedPerSecond(samples.get(1)))
                 .isEqualTo(Measurement.exact(2));
     }
+
+    @Test
+    void groupIsLaggingIfARecordOfAnOwnedPartitionHasWaitedTenMinutes() {
+        setLogBounds(0, 0, 100);
+        committed(0, 99);
+        var owned =
+                new GroupReport(
+                        lag().summary(),
+                        offsets,
+                        Map.of(partition(0), "member"),
+                        subscribed,
+                        Map.of(),
+                        0);
+        var waiting = new RecordPosition(partition(0), 99);
+
+        times.put(waiting, NOW_MS - 599_999);
+        assertThat(GroupLag.of(owned, ends, times, NOW_MS).isLagging()).isFalse();
+
+        times.put(waiting, NOW_MS - 600_000);
+        assertThat(GroupLag.of(owned, ends, times, NOW_MS).isLagging()).isTrue();
+        assertThat(lag().isLagging()).as("without an owner").isFalse();
+    }
 }

@@ -1,0 +1,9 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.service.group.model;
+
+import java.util.OptionalLong;
+
+/// What an offset reset has done to a group's position in one partition.
+///
+/// @param previousOffset empty if the group had no position
+public record OffsetChange(String topic, int partition, OptionalLong previousOffset, long offset) {}
