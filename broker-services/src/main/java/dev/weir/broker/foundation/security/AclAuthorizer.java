@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.foundation.security;
 
-import dev.weir.broker.foundation.security.core.AclEvaluator;
 import dev.weir.common.security.Acl;
+import dev.weir.common.security.AclEvaluator;
 import dev.weir.common.security.AclOperation;
 import dev.weir.common.security.AclResourceType;
 import dev.weir.metadata.image.ClusterImage;

@@ -3,9 +3,9 @@ package dev.weir.broker.foundation.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.foundation.security.core.AclDelegation;
-import dev.weir.broker.foundation.security.core.AclEvaluator;
 import dev.weir.common.security.Acl;
+import dev.weir.common.security.AclDelegation;
+import dev.weir.common.security.AclEvaluator;
 import dev.weir.common.security.AclOperation;
 import dev.weir.common.security.AclResourceType;
 

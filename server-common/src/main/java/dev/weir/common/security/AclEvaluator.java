@@ -1,11 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.foundation.security.core;
+package dev.weir.common.security;
 
-import dev.weir.common.security.Acl;
-import dev.weir.common.security.AclOperation;
-import dev.weir.common.security.AclPatternType;
-import dev.weir.common.security.AclPermission;
-import dev.weir.common.security.AclResourceType;
 import dev.weir.common.validation.TopicNameValidator;
 
 import org.jspecify.annotations.Nullable;
