@@ -13,6 +13,7 @@ import dev.weir.api.v1.AttachRemoteLogResponse;
 import dev.weir.api.v1.CommitOffsetsResponse;
 import dev.weir.api.v1.ConfigEntry;
 import dev.weir.api.v1.CreateTopicResponse;
+import dev.weir.api.v1.CreateTopicsResponse;
 import dev.weir.api.v1.DeleteGroupResponse;
 import dev.weir.api.v1.DeleteRecordsResponse;
 import dev.weir.api.v1.DeleteTopicResponse;
@@ -104,6 +105,15 @@ public interface Admin {
     /// @param validateOnly whether to validate the request without creating the topic
     /// @return the new topic, or the topic that would be created
     CreateTopicResponse createTopic(NewTopic topic, boolean validateOnly);
+
+    /// Creates several topics in one request, which is much faster than one request for each.
+    ///
+    /// @param topics at most 1,000
+    /// @param validateOnly whether to validate each topic without creating it
+    /// @return one result per topic, in order. Check `hasError()`, because topics can fail
+    ///   individually; those that fail are not retried
+    /// @throws ClientException.Rejected with `ACL_DENIED` unless the user may create all of them
+    CreateTopicsResponse createTopics(List<NewTopic> topics, boolean validateOnly);
 
     /// Deletes a topic and all of its records. This cannot be undone.
     ///

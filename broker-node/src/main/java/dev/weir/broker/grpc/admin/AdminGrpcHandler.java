@@ -17,6 +17,9 @@ import dev.weir.api.v1.AttachRemoteLogResponse;
 import dev.weir.api.v1.ConfigScope;
 import dev.weir.api.v1.CreateTopicRequest;
 import dev.weir.api.v1.CreateTopicResponse;
+import dev.weir.api.v1.CreateTopicResult;
+import dev.weir.api.v1.CreateTopicsRequest;
+import dev.weir.api.v1.CreateTopicsResponse;
 import dev.weir.api.v1.DeleteRecordsRequest;
 import dev.weir.api.v1.DeleteRecordsResponse;
 import dev.weir.api.v1.DeleteTopicRequest;
@@ -52,6 +55,7 @@ import dev.weir.api.v1.TopicDescription;
 import dev.weir.broker.cluster.routing.model.ReadStartPosition;
 import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
+import dev.weir.broker.foundation.error.Failures;
 import dev.weir.broker.foundation.error.MessageSanitizer;
 import dev.weir.broker.foundation.net.ApiErrorMapper;
 import dev.weir.broker.foundation.net.TopicRefs;
@@ -141,14 +145,7 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
 
     private CompletionStage<CreateTopicResponse> create(
             CreateTopicRequest request, RequestContext caller) {
-        var requested =
-                new TopicAdminService.NewTopic(
-                        request.getName(),
-                        optionalValue(request.getPartitions()),
-                        optionalValue(request.getReplicationFactor()),
-                        ConfigMessages.inBaseUnits(request.getConfigsMap()),
-                        request.getValidateOnly(),
-                        assignment(request.getReplicaAssignmentList()));
+        var requested = newTopic(request);
         return adminServices
                 .topics()
                 .create(requested, caller)
@@ -164,6 +161,52 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
                                     .build();
                         },
                         calls.pool());
+    }
+
+    @Override
+    public void createTopics(
+            CreateTopicsRequest request, StreamObserver<CreateTopicsResponse> responseObserver) {
+        calls.execute(responseObserver, caller -> createAll(request, caller));
+    }
+
+    private CompletionStage<CreateTopicsResponse> createAll(
+            CreateTopicsRequest request, RequestContext caller) {
+        var requested = request.getTopicsList().stream().map(AdminGrpcHandler::newTopic).toList();
+        var results = adminServices.topics().createAll(requested, caller);
+        return CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new))
+                .handleAsync(
+                        (_, _) -> {
+                            var response = CreateTopicsResponse.newBuilder();
+                            for (int i = 0; i < results.size(); i++) {
+                                response.addTopics(
+                                        toMessage(requested.get(i).name(), results.get(i), caller));
+                            }
+                            return response.build();
+                        },
+                        calls.pool());
+    }
+
+    private CreateTopicResult toMessage(
+            String name,
+            CompletableFuture<TopicAdminService.TopicChange> completed,
+            RequestContext caller) {
+        var result = CreateTopicResult.newBuilder().setName(name);
+        if (!completed.isCompletedExceptionally()) {
+            return result.setMetadataOffset(completed.resultNow().metadataOffset()).build();
+        }
+        var error = Failures.toError("the creation of a topic", completed.exceptionNow());
+        calls.resources().meters(caller).rejected("admin", error.reason().name());
+        return result.setError(ApiErrorMapper.toStatus(error)).build();
+    }
+
+    private static TopicAdminService.NewTopic newTopic(CreateTopicRequest request) {
+        return new TopicAdminService.NewTopic(
+                request.getName(),
+                optionalValue(request.getPartitions()),
+                optionalValue(request.getReplicationFactor()),
+                ConfigMessages.inBaseUnits(request.getConfigsMap()),
+                request.getValidateOnly(),
+                assignment(request.getReplicaAssignmentList()));
     }
 
     private static List<List<Integer>> assignment(List<ReplicaList> lists) {

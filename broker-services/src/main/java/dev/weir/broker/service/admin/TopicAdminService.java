@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.service.admin;
 
+import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.error.ApiException;
 import dev.weir.broker.foundation.error.TopicErrors;
 import dev.weir.broker.foundation.limits.ApiLimits;
 import dev.weir.broker.foundation.limits.quota.QuotaEnforcer;
+import dev.weir.broker.foundation.metadata.CommandCombiner;
 import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.metadata.TopicMetadata;
 import dev.weir.broker.foundation.security.AccessControl;
@@ -27,12 +29,16 @@ import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /// Creates, alters and deletes topics by submitting commands to the controller. Stateless.
 ///
 /// A rejected request throws, or fails its stage with, an [ApiException].
 public final class TopicAdminService {
+
+    /// Bounds the memory and the controller's time that one request can take.
+    private static final int MAX_TOPICS_PER_REQUEST = 1_000;
 
     private final MetadataSource metadata;
     private final AccessControl access;
@@ -132,6 +138,32 @@ public final class TopicAdminService {
                             return new TopicChange(
                                     latest(decided), List.of(), committed.metadataOffset());
                         });
+    }
+
+    /// Creates topics with as few controller commands as possible. Each topic succeeds or fails by
+    /// itself, but none is created unless the caller may create all of them.
+    ///
+    /// @return the result of each request, in order
+    public List<CompletableFuture<TopicChange>> createAll(
+            List<NewTopic> requests, RequestContext caller) {
+        if (requests.size() > MAX_TOPICS_PER_REQUEST) {
+            throw new ApiException(
+                    ApiError.badField(
+                            "topics",
+                            "must have at most %d entries, but has %d; split the request"
+                                    .formatted(MAX_TOPICS_PER_REQUEST, requests.size())));
+        }
+        requests.forEach(request -> access.requireCreateTopic(caller, request.name));
+        return CommandCombiner.together(
+                () -> requests.stream().map(request -> tryCreate(request, caller)).toList());
+    }
+
+    private CompletableFuture<TopicChange> tryCreate(NewTopic request, RequestContext caller) {
+        try {
+            return create(request, caller).toCompletableFuture();
+        } catch (ApiException e) {
+            return CompletableFuture.failedFuture(e);
+        }
     }
 
     /// The result of deleting a topic.

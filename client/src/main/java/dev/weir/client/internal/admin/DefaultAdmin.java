@@ -25,6 +25,8 @@ import dev.weir.api.v1.CommitOffsetsResponse;
 import dev.weir.api.v1.ConfigEntry;
 import dev.weir.api.v1.CreateTopicRequest;
 import dev.weir.api.v1.CreateTopicResponse;
+import dev.weir.api.v1.CreateTopicsRequest;
+import dev.weir.api.v1.CreateTopicsResponse;
 import dev.weir.api.v1.DeleteGroupRequest;
 import dev.weir.api.v1.DeleteGroupResponse;
 import dev.weir.api.v1.DeleteRecordsRequest;
@@ -161,20 +163,36 @@ public final class DefaultAdmin implements Admin {
 
     @Override
     public CreateTopicResponse createTopic(NewTopic topic, boolean validateOnly) {
-        var request =
-                CreateTopicRequest.newBuilder()
-                        .setName(topic.name())
-                        .setPartitions(topic.numPartitions())
-                        .setReplicationFactor(topic.replicationFactor())
-                        .putAllConfigs(topic.configs())
-                        .addAllReplicaAssignment(replicaLists(topic.replicaAssignment()))
-                        .setValidateOnly(validateOnly)
-                        .build();
+        var request = createRequest(topic, validateOnly);
         var response = mutate(validateOnly, stub -> stub.createTopic(request));
         if (!validateOnly) {
             nodes.recentChanges().onChanged(topic.name(), response.getMetadataOffset());
         }
         return response;
+    }
+
+    @Override
+    public CreateTopicsResponse createTopics(List<NewTopic> topics, boolean validateOnly) {
+        var request = CreateTopicsRequest.newBuilder();
+        topics.forEach(topic -> request.addTopics(createRequest(topic, validateOnly)));
+        var response = mutate(validateOnly, stub -> stub.createTopics(request.build()));
+        for (var result : response.getTopicsList()) {
+            if (!validateOnly && !result.hasError()) {
+                nodes.recentChanges().onChanged(result.getName(), result.getMetadataOffset());
+            }
+        }
+        return response;
+    }
+
+    private static CreateTopicRequest createRequest(NewTopic topic, boolean validateOnly) {
+        return CreateTopicRequest.newBuilder()
+                .setName(topic.name())
+                .setPartitions(topic.numPartitions())
+                .setReplicationFactor(topic.replicationFactor())
+                .putAllConfigs(topic.configs())
+                .addAllReplicaAssignment(replicaLists(topic.replicaAssignment()))
+                .setValidateOnly(validateOnly)
+                .build();
     }
 
     @Override

@@ -67,6 +67,9 @@ record GrpcRows(SecretTopicCluster cluster) {
                 request(
                         AdminServiceGrpc.getCreateTopicMethod(),
                         "name: '{topic}' partitions: 1 validate_only: true"),
+                request(
+                        AdminServiceGrpc.getCreateTopicsMethod(),
+                        "topics { name: '{topic}' partitions: 1 validate_only: true }"),
                 request(AdminServiceGrpc.getDeleteTopicMethod(), "topic {ref}").with(DELETES_TOPIC),
                 request(
                         AdminServiceGrpc.getAlterTopicMethod(),

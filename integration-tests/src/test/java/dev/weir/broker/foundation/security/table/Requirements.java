@@ -191,6 +191,7 @@ final class Requirements {
     private static List<Requirement> grpcAdmin() {
         return List.of(
                 grpc("AdminService/CreateTopic", "CREATE topic or CREATE cluster"),
+                grpc("AdminService/CreateTopics", "CREATE topic or CREATE cluster"),
                 grpc("AdminService/DeleteTopic", "DELETE topic"),
                 grpc("AdminService/AlterTopic", "ALTER topic").variant("partitions", "partitions"),
                 grpc("AdminService/AlterTopic", "ALTER_CONFIGS topic")
