@@ -39,6 +39,15 @@
       <artifactId>client</artifactId>
     </dependency>
     <dependency>
+      <!-- Checks the schemas of weir apply before anything is changed. -->
+      <groupId>dev.weir</groupId>
+      <artifactId>schema-formats</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.snakeyaml</groupId>
+      <artifactId>snakeyaml-engine</artifactId>
+    </dependency>
+    <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>

@@ -200,6 +200,11 @@ case ${1-} in
         heap=256m
         jvm=$bulk
         ;;
+    export | diff | apply)
+        # These commands hold all topics, ACLs and schemas, and repeat their steps for each of them.
+        heap=512m
+        jvm=$unpooled
+        ;;
     migrate)
         heap=128m
         jvm="$bulk $unpooled"

@@ -3,6 +3,9 @@ package dev.weir.cli;
 
 import dev.weir.broker.foundation.config.BrokerConfigKey;
 import dev.weir.broker.node.BuildInfo;
+import dev.weir.cli.apply.ApplyCommand;
+import dev.weir.cli.apply.DiffCommand;
+import dev.weir.cli.apply.ExportCommand;
 import dev.weir.cli.backup.BackupCommand;
 import dev.weir.cli.bench.BenchCommand;
 import dev.weir.cli.cert.CertCommand;
@@ -53,7 +56,7 @@ final class CommandCatalog {
     private record Entry(String name, String summary, Supplier<Object> factory) {}
 
     private static final List<Section> SECTIONS =
-            List.of(gettingStarted(), records(), cluster(), access(), recovery(), tools());
+            List.of(gettingStarted(), records(), cluster(), files(), access(), recovery(), tools());
 
     private CommandCatalog() {}
 
@@ -137,6 +140,18 @@ final class CommandCatalog {
                         "migrate",
                         "Copies topics and group offsets from a Kafka cluster.",
                         MigrateCommand::new));
+    }
+
+    private static Section files() {
+        return section(
+                "Manage a cluster from files",
+                new Entry(
+                        "export",
+                        "Writes topics, settings, ACLs and schemas as YAML files.",
+                        ExportCommand::new),
+                new Entry(
+                        "diff", "Shows how the cluster differs from the files.", DiffCommand::new),
+                new Entry("apply", "Makes the cluster match the files.", ApplyCommand::new));
     }
 
     private static Section access() {

@@ -137,6 +137,7 @@ final class HelpExampleScenario implements AutoCloseable {
             case "quarantine export", "quarantine restore", "quarantine discard" -> quarantine();
             case "log restore" -> replacements.put("/var/lib/weir/\\S+", createLog().toString());
             case "produce" -> registerSchemas();
+            case "apply", "diff" -> applyClusterFiles();
             case "cluster history" -> replacements.put("--at 1199", "--at 12");
             default -> {}
         }
@@ -239,6 +240,12 @@ final class HelpExampleScenario implements AutoCloseable {
         run("quota set --default-user --producer-byte-rate 1MiB");
         operator.run(
                 page.name().equals("user unblock") ? "user block alice" : "user unblock alice");
+    }
+
+    /// Writes the directory `shop` and applies it, so that `weir diff` exits with 0.
+    private void applyClusterFiles() throws IOException {
+        write("shop/topics.yaml", "scope: {topics: shop-*}\ntopics: {shop-orders: {partitions: 2}}");
+        run("apply " + home.resolve("shop"));
     }
 
     /// Writes the schema files, and registers two versions of `orders-value`.

@@ -74,6 +74,11 @@ public abstract class ClientCommand implements Callable<Integer> {
         } finally {
             out().flush();
         }
+        return exitCode();
+    }
+
+    /// Returns the exit code after [#run] has returned normally.
+    protected int exitCode() {
         return 0;
     }
 

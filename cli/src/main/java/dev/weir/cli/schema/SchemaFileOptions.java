@@ -95,29 +95,23 @@ final class SchemaFileOptions {
         var definition =
                 SchemaDefinition.newBuilder()
                         .setType(
-                                SchemaType.valueOf(
-                                        "SCHEMA_TYPE_" + (type == null ? typeOfFile() : type)))
+                                type == null
+                                        ? typeOfFile()
+                                        : SchemaType.valueOf("SCHEMA_TYPE_" + type))
                         .setText(text());
         definition.addAllReferences(references);
         return definition.build();
     }
 
-    /// The ending `.json` is not enough, because Avro schemas often have it too.
-    private Type typeOfFile() {
-        var name = file.toString();
-        if (name.endsWith(".avsc")) {
-            return Type.AVRO;
-        }
-        if (name.endsWith(".proto")) {
-            return Type.PROTOBUF;
-        }
-        if (name.endsWith(".schema.json")) {
-            return Type.JSON;
-        }
-        throw new CommandFailedException(
-                "the name "
-                        + file
-                        + " does not show the schema's type: add --type avro, protobuf or json");
+    private SchemaType typeOfFile() {
+        return SchemaText.typeOfFile(file.toString())
+                .orElseThrow(
+                        () ->
+                                new CommandFailedException(
+                                        "the name "
+                                                + file
+                                                + " does not show the schema's type: add --type"
+                                                + " avro, protobuf or json"));
     }
 
     private String text() throws IOException {

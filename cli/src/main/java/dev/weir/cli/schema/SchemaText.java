@@ -13,23 +13,52 @@ import dev.weir.common.text.TextEscaper;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 
-/// Formats schemas and their settings for a terminal.
-final class SchemaText {
+/// Formats schemas and their settings for a terminal or a file.
+public final class SchemaText {
     private SchemaText() {}
 
     /// Returns the name of a type, level or mode without its prefix; empty if it is unspecified.
-    static String name(Enum<?> value) {
+    public static String name(Enum<?> value) {
         return value.name().replaceFirst("^SCHEMA_[A-Z]+_(UNSPECIFIED)?", "");
+    }
+
+    /// Returns the ending of a file name that shows a schema's type. The ending `.json` is not
+    /// enough, because Avro schemas often have it too.
+    public static String fileEnding(SchemaType type) {
+        return switch (type) {
+            case SCHEMA_TYPE_PROTOBUF -> ".proto";
+            case SCHEMA_TYPE_JSON -> ".schema.json";
+            default -> ".avsc";
+        };
+    }
+
+    /// Returns the type whose [#fileEnding] a name has.
+    public static Optional<SchemaType> typeOfFile(String name) {
+        return Stream.of(
+                        SchemaType.SCHEMA_TYPE_AVRO,
+                        SchemaType.SCHEMA_TYPE_PROTOBUF,
+                        SchemaType.SCHEMA_TYPE_JSON)
+                .filter(type -> name.endsWith(fileEnding(type)))
+                .findFirst();
     }
 
     /// Returns the lines of a schema, with JSON indented and control characters escaped.
     static List<String> lines(SchemaDefinition definition) {
-        var text =
-                definition.getType() == SchemaType.SCHEMA_TYPE_PROTOBUF
-                        ? definition.getText()
-                        : indented(definition.getText());
-        return text.replace("\t", "    ").lines().map(TextEscaper::controls).toList();
+        return indented(definition)
+                .replace("\t", "    ")
+                .lines()
+                .map(TextEscaper::controls)
+                .toList();
+    }
+
+    /// Returns the text of a schema, with JSON indented.
+    public static String indented(SchemaDefinition definition) {
+        return definition.getType() == SchemaType.SCHEMA_TYPE_PROTOBUF
+                ? definition.getText()
+                : indented(definition.getText());
     }
 
     private static String indented(String json) {

@@ -173,7 +173,7 @@ public final class AclCommand extends Subcommand.Group {
                                             .setPermission(permission)
                                             .build())
                             : options.acls(permission);
-            var response = security.deleteAcls(requested.stream().map(Revoke::filter).toList());
+            var response = security.deleteAcls(requested.stream().map(AclText::filter).toList());
             var warnings = new ArrayList<>(response.getWarningsList());
             if (!isAll) {
                 warnings.addAll(unmatched(requested, response));
@@ -244,18 +244,6 @@ public final class AclCommand extends Subcommand.Group {
                     && (revoked.getHost().isEmpty()
                             || acl.getHost().equals(Acl.WILDCARD)
                             || acl.getHost().equals(revoked.getHost()));
-        }
-
-        private static AclBindingFilter filter(AclBinding acl) {
-            return AclBindingFilter.newBuilder()
-                    .setResourceType(acl.getResourceType())
-                    .setPatternType(acl.getPatternType())
-                    .setResourceName(acl.getResourceName())
-                    .setPrincipal(acl.getPrincipal())
-                    .setHost(acl.getHost())
-                    .setOperation(acl.getOperation())
-                    .setPermission(acl.getPermission())
-                    .build();
         }
     }
 

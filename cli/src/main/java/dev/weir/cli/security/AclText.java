@@ -5,6 +5,7 @@ import static dev.weir.common.security.Acl.USER_PREFIX;
 import static dev.weir.common.security.Acl.WILDCARD;
 
 import dev.weir.api.v1.AclBinding;
+import dev.weir.api.v1.AclBindingFilter;
 import dev.weir.api.v1.AclOperation;
 import dev.weir.api.v1.AclPatternType;
 import dev.weir.api.v1.AclResourceType;
@@ -13,28 +14,49 @@ import dev.weir.cli.output.TextTable;
 
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 
 /// Converts ACLs to and from the notation of `weir acl`. A resource is written as an exact name
 /// (`orders`), a prefix (`orders*`), or `*` for all resources.
-final class AclText {
+public final class AclText {
 
     private AclText() {}
 
     /// Returns the principal for a user's name. An argument that is a principal already is kept.
-    static String principal(String user) {
+    public static String principal(String user) {
         return user.startsWith(USER_PREFIX) ? user : USER_PREFIX + user;
+    }
+
+    /// Returns the prefix for which a pattern stands, or empty for an exact name and for `*`.
+    public static Optional<String> prefix(String pattern) {
+        return pattern.length() > 1 && pattern.endsWith(WILDCARD)
+                ? Optional.of(pattern.substring(0, pattern.length() - 1))
+                : Optional.empty();
     }
 
     /// Returns an ACL with only its resource set.
     static AclBinding resource(AclResourceType type, String pattern) {
-        boolean isPrefix = pattern.length() > 1 && pattern.endsWith(WILDCARD);
+        var prefix = prefix(pattern);
         return AclBinding.newBuilder()
                 .setResourceType(type)
                 .setPatternType(
-                        isPrefix
+                        prefix.isPresent()
                                 ? AclPatternType.ACL_PATTERN_TYPE_PREFIXED
                                 : AclPatternType.ACL_PATTERN_TYPE_LITERAL)
-                .setResourceName(isPrefix ? pattern.substring(0, pattern.length() - 1) : pattern)
+                .setResourceName(prefix.orElse(pattern))
+                .build();
+    }
+
+    /// Returns the filter with the values of an ACL. An empty value matches every value.
+    public static AclBindingFilter filter(AclBinding acl) {
+        return AclBindingFilter.newBuilder()
+                .setResourceType(acl.getResourceType())
+                .setPatternType(acl.getPatternType())
+                .setResourceName(acl.getResourceName())
+                .setPrincipal(acl.getPrincipal())
+                .setHost(acl.getHost())
+                .setOperation(acl.getOperation())
+                .setPermission(acl.getPermission())
                 .build();
     }
 
@@ -48,7 +70,7 @@ final class AclText {
     }
 
     /// Returns a text such as `allow User:alice read on topic orders*`.
-    static String describe(AclBinding acl) {
+    public static String describe(AclBinding acl) {
         var host = acl.getHost();
         return "%s %s %s on %s%s"
                 .formatted(

@@ -2,7 +2,6 @@
 package dev.weir.cli.topic;
 
 import dev.weir.api.v1.DeleteTopicResponse;
-import dev.weir.api.v1.TopicDescription;
 import dev.weir.cli.command.ClientCommand;
 import dev.weir.cli.command.ConfirmationOptions;
 import dev.weir.cli.output.JsonBuilder;
@@ -40,39 +39,6 @@ final class DeleteTopicCommand extends ClientCommand {
 
     @Mixin private DeletionOptions options = new DeletionOptions();
 
-    /// The size of a topic.
-    ///
-    /// @param records the number of offsets, which exceeds the number of records after compaction
-    /// @param unknownPartitions how many partitions have no responding leader, and are not counted
-    private record Contents(int partitions, long records, int unknownPartitions) {
-
-        static Contents of(TopicDescription topic) {
-            long records = 0;
-            int unknown = 0;
-            for (var log : topic.getPartitionsList()) {
-                if (log.hasHighWatermark() && log.hasLogStartOffset()) {
-                    records += log.getHighWatermark() - log.getLogStartOffset();
-                } else {
-                    unknown++;
-                }
-            }
-            return new Contents(topic.getPartitionsCount(), records, unknown);
-        }
-
-        String describe() {
-            var known =
-                    "up to %,d record(s) in %d partition(s)"
-                            .formatted(records, partitions - unknownPartitions);
-            var unknown =
-                    "an unknown number of records in %d partition(s) without a responding leader"
-                            .formatted(unknownPartitions);
-            if (unknownPartitions == 0) {
-                return known;
-            }
-            return unknownPartitions == partitions ? unknown : known + ", " + unknown;
-        }
-    }
-
     @Override
     protected String topicName() {
         return topic;
@@ -88,7 +54,7 @@ final class DeleteTopicCommand extends ClientCommand {
         var admin = client.admin();
         try {
             if (options.isDryRun()) {
-                preview(Contents.of(admin.describeTopic(topic).getTopic()));
+                preview(TopicContents.of(admin.describeTopic(topic).getTopic()));
                 return;
             }
             var deleted = options.mustAsk() ? deleteIfConfirmed(admin) : admin.deleteTopic(topic);
@@ -109,17 +75,17 @@ final class DeleteTopicCommand extends ClientCommand {
 
     private DeleteTopicResponse deleteIfConfirmed(Admin admin) {
         var shown = admin.describeTopic(topic).getTopic();
-        err().println(effect(Contents.of(shown)));
+        err().println(effect(TopicContents.of(shown)));
         ConfirmationOptions.ask(this);
         return admin.deleteTopic(shown);
     }
 
-    private String effect(Contents contents) {
+    private String effect(TopicContents contents) {
         return "This deletes topic %s with %s, and the offsets that groups have in it."
                 .formatted(topic, contents.describe());
     }
 
-    private void preview(Contents contents) {
+    private void preview(TopicContents contents) {
         if (isJsonOutput()) {
             out().println(
                             JsonBuilder.object()

@@ -4,14 +4,13 @@ package dev.weir.cli.topic;
 import dev.weir.api.v1.ConfigEntry;
 import dev.weir.api.v1.PartitionDescription;
 import dev.weir.api.v1.TopicDescription;
+import dev.weir.cli.config.ConfigValues;
 import dev.weir.client.AdminResults;
 import dev.weir.client.NewTopic;
 import dev.weir.common.config.ConfigUnit;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -57,7 +56,8 @@ final class TopicDifferences {
                             var actual = values.get(key);
                             if (actual == null) {
                                 differences.add("it has no setting " + key);
-                            } else if (!canonical(key, actual).equals(canonical(key, value))) {
+                            } else if (!ConfigValues.canonical(key, actual)
+                                    .equalsIgnoreCase(ConfigValues.canonical(key, value.strip()))) {
                                 differences.add(
                                         "%s is %s, not %s"
                                                 .formatted(
@@ -67,17 +67,5 @@ final class TopicDifferences {
                             }
                         });
         return differences;
-    }
-
-    /// Returns a form in which units, case and the order of a list make no difference.
-    private static List<String> canonical(String key, String value) {
-        try {
-            return Arrays.stream(ConfigUnit.normalize(key, value.strip()).split(",", -1))
-                    .map(item -> item.strip().toLowerCase(Locale.ROOT))
-                    .sorted()
-                    .toList();
-        } catch (IllegalArgumentException _) {
-            return List.of(value);
-        }
     }
 }

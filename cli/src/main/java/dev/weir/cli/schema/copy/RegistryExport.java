@@ -63,6 +63,11 @@ public record RegistryExport(
                 Math.max(highestId, earlier.highestId));
     }
 
+    /// Returns the own settings of a subject or, for the empty name, of the registry.
+    public SchemaSettings settingsOf(String subject) {
+        return settings.getOrDefault(subject, SchemaSettings.getDefaultInstance());
+    }
+
     /// Returns a copy without settings.
     public RegistryExport withoutSettings() {
         return new RegistryExport(versions, Map.of(), highestId);
