@@ -244,7 +244,9 @@ final class HelpExampleScenario implements AutoCloseable {
 
     /// Writes the directory `shop` and applies it, so that `weir diff` exits with 0.
     private void applyClusterFiles() throws IOException {
-        write("shop/topics.yaml", "scope: {topics: shop-*}\ntopics: {shop-orders: {partitions: 2}}");
+        write(
+                "shop/topics.yaml",
+                "scope: {topics: shop-*}\ntopics: {shop-orders: {partitions: 2}}");
         run("apply " + home.resolve("shop"));
     }
 

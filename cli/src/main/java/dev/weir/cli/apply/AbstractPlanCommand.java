@@ -63,7 +63,7 @@ abstract class AbstractPlanCommand extends ClientCommand {
             names = "--prune",
             description =
                     "Include the deletion of everything in the files' scope that they do not"
-                        + " declare.")
+                            + " declare.")
     private boolean prunes;
 
     @Option(

@@ -14,7 +14,7 @@ import java.util.List;
         name = "diff",
         description =
                 "Checks cluster files, and shows what 'weir apply' would change. It changes"
-                    + " nothing.",
+                        + " nothing.",
         footer = {
             "",
             "Exit codes:",

@@ -147,7 +147,7 @@ final class PlanExecutor {
         if (!updates.isEmpty() && rejections.isEmpty()) {
             warnings.accept(
                     "replicas change in the background: 'weir cluster reassignments' shows the"
-                        + " progress");
+                            + " progress");
         }
         return rejections;
     }

@@ -76,7 +76,7 @@ class ApplyPermissionsTest {
                 user("lead")
                         .declare(
                                 "topics: {lead-a: }\n"
-                                    + "acls: [{user: '*', deny: create, topics: lead-*}]");
+                                        + "acls: [{user: '*', deny: create, topics: lead-*}]");
 
         assertThat(lead.failing("apply")).contains("loses CREATE on topic lead-*");
 

@@ -96,7 +96,7 @@ class ApplySchemasTest {
         assertThat(files.failing("apply --yes"))
                 .contains(
                         "cluster.yaml:2: subjects.bill.versions[0]: it is incompatible with version"
-                            + " 1 (BACKWARD)");
+                                + " 1 (BACKWARD)");
         assertThat(latest("money").getVersion()).isOne();
 
         files.writeRecord("money.avsc", "Money", ID + "," + OPTIONAL_NOTE);
@@ -241,8 +241,8 @@ class ApplySchemasTest {
         var scope = "scope: {subjects: p-*}\n";
         var whole =
                 "subjects:\n"
-                    + "  p-whole: {versions: [{file: whole.avsc, references: {Part:"
-                    + " 'p-part:1'}}]}\n";
+                        + "  p-whole: {versions: [{file: whole.avsc, references: {Part:"
+                        + " 'p-part:1'}}]}\n";
         var part = "  p-part: {compatibility: FULL, versions: [part.avsc]}\n";
         files.declare(scope + whole + part).apply();
         var before = latest("p-whole");

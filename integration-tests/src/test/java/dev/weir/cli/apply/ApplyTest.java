@@ -67,20 +67,20 @@ class ApplyTest {
                         "pair.schema.json", "{'type':'array','prefixItems':[{'minimum':1.50}]}");
         files.weir(
                 "cluster config --config retention.ms=30d --config"
-                    + " replica.catchup.bytes.per.second=10MB",
+                        + " replica.catchup.bytes.per.second=10MB",
                 "topic create no --partitions 3 --config retention.bytes=1500000 --config"
-                    + " cleanup.policy=delete,compact",
+                        + " cleanup.policy=delete,compact",
                 "topic create 010 --config cleanup.policy= --config retention.ms=010",
                 "topic create 1e3 --config errors.deadletterqueue.group.enable=true",
                 "topic create null",
                 "group config a:#b --config errors.deadletterqueue.topic.name=1e3 --config"
-                    + " filter=!(offset>1)",
+                        + " filter=!(offset>1)",
                 "acl grant alice --read orders* --write no --group * --transactional-id tx --host"
-                    + " ::1",
+                        + " ::1",
                 "acl grant ops --role operator",
                 "acl deny * --read secret",
                 "quota set --user 007 --default-client-id --producer-byte-rate 10MiB"
-                    + " --request-percentage 0.5",
+                        + " --request-percentage 0.5",
                 "quota set --default-ip --connection-creation-rate 1000",
                 "schema config --compatibility none",
                 "schema register z/money " + money,
@@ -123,9 +123,9 @@ class ApplyTest {
     void inheritedValuesAndUnitsAreNoDifference() {
         files.weir(
                 "cluster config --config max.compaction.lag.ms=259200000 --config"
-                    + " max.message.bytes=8000096",
+                        + " max.message.bytes=8000096",
                 "topic create orders --config cleanup.policy=delete,compact --config"
-                    + " retention.ms=168h");
+                        + " retention.ms=168h");
         files.declare(
                 "topics: {orders: {config: {cleanup.policy: 'compact,delete', retention.ms: 7d}}}");
 
@@ -201,7 +201,7 @@ class ApplyTest {
             assertThat(files.failing(command))
                     .contains(
                             "cluster.yaml:3: topics.replicated: cannot create topic replicated:"
-                                + " replication factor 5",
+                                    + " replication factor 5",
                             "cluster.yaml:4: topics.wide: the topic has 3 partitions",
                             "cluster.yaml:6: groups.broken: ",
                             "3 problem(s)");
@@ -239,7 +239,7 @@ class ApplyTest {
                 .doesNotContain("warning");
         files.declare(
                         "cluster: {retention.ms: 1d}\n"
-                            + "topics: {orders: {config: {retention.ms: 30d}}}")
+                                + "topics: {orders: {config: {retention.ms: 30d}}}")
                 .apply();
 
         assertThat(files.weir("topic describe orders"))

@@ -38,7 +38,7 @@ import java.util.stream.Stream;
 /// Writes a cluster's state as cluster files. The same state always gives the same files. Not
 /// thread-safe.
 public final class ClusterFileWriter {
-    private static final String JSON_SCHEMA_FILE = "weir.schema.json";
+    private static final String JSON_SCHEMA_FILE = "cluster-files.schema.json";
     private static final int MAX_FILE_NAME_CHARS = 100;
 
     private final ClusterState cluster;

@@ -270,7 +270,7 @@ final class DesiredStateBuilder {
                                 refuse(
                                         file,
                                         "the name does not show the schema's type: add 'type: avro'"
-                                            + " or 'type: json'"));
+                                                + " or 'type: json'"));
         var path = Path.of(file.at().file()).resolveSibling(file.text());
         try (var reader = new YamlUnicodeReader(new ByteArrayInputStream(SmallFiles.read(path)))) {
             definition.setText(reader.readAllAsString());

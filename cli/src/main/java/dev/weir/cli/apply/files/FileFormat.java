@@ -199,7 +199,7 @@ public final class FileFormat {
                         text ->
                                 Optional.of(
                                                 "'*' is not a wildcard in a quota: use a 'default-'"
-                                                    + " key")
+                                                        + " key")
                                         .filter(_ -> text.equals(Acl.WILDCARD)));
         var each = "Each one that has no quota of its own.";
         var entity =
@@ -221,7 +221,7 @@ public final class FileFormat {
                                                 key.configName(),
                                                 TextShapes.limit(key),
                                                 "A limit on each node; see 'weir quota set"
-                                                    + " --help'."));
+                                                        + " --help'."));
         return Fields.of(Stream.concat(entity, limits));
     }
 
@@ -270,7 +270,7 @@ public final class FileFormat {
                                         "file",
                                         TextShapes.ANY,
                                         "The path of an .avsc, .proto or .json file, relative to"
-                                            + " this file."),
+                                                + " this file."),
                                 new Field(
                                         "type",
                                         TextShapes.choice(List.of("avro", "protobuf", "json")),
@@ -279,12 +279,12 @@ public final class FileFormat {
                                         "references",
                                         new Named(TextShapes.ANY, TextShapes.ANY),
                                         "SUBJECT or SUBJECT:VERSION for each type name, import path"
-                                            + " or $ref that the schema uses."),
+                                                + " or $ref that the schema uses."),
                                 new Field(
                                         "version",
                                         TextShapes.positive(Integer.MAX_VALUE - 1),
                                         "The number that references use, and that is kept with the"
-                                            + " id."),
+                                                + " id."),
                                 new Field(
                                         "id",
                                         TextShapes.positive(SchemaConfigKeys.MAX_RESTORED_ID - 1),

@@ -74,7 +74,7 @@ final class YamlReader {
                             whole,
                             isEncoding
                                     ? "it is not text in UTF-8, or has control characters: convert"
-                                          + " it"
+                                            + " it"
                                     : "cannot read it: " + e.getMessage()));
         } catch (TooDeepException _) {
             problems.add(new Problem(whole, "it has more than " + MAX_DEPTH + " levels"));
