@@ -129,9 +129,10 @@ abstract class AbstractPlanCommand extends ClientCommand {
             DesiredState files,
             ClusterState.Caller caller) {
         for (int attempt = 1; ; attempt++) {
-            var plan = Planner.plan(files, reader.readFor(files, caller), prunes);
+            var cluster = reader.readFor(files, caller);
+var plan = Planner.plan(files, cluster, prunes);
             var sender = new ChangeSender(client.admin(), plan, allowsKeyRemapping);
-            var validation = new PlanValidator(client, plan, caller, sender).validate();
+            var validation = new PlanValidator(client, plan, cluster, sender).validate();
             var rejections = new ArrayList<>(validation.rejections());
             var warnings = new ArrayList<>(validation.warnings());
             if (!needsPermissions()) {

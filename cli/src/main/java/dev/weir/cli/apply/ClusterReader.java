@@ -96,10 +96,12 @@ final class ClusterReader {
     /// Reads what is needed to plan the files.
     ClusterState readFor(DesiredState files, ClusterState.Caller caller) {
         var scope = files.scopeOrNothing();
+        // A client without credentials is limited only by denials, and may always read them.
+        boolean isAnonymous = !caller.isSuperUser() && !caller.needsAcls();
         var state =
                 read(
                         caller,
-                        Need.of(!files.acls().isEmpty(), scope.mayHaveAcls()),
+                        Need.of(isAnonymous || !files.acls().isEmpty(), scope.mayHaveAcls()),
                         Need.of(!files.quotas().isEmpty(), scope.hasCluster()),
                         Need.of(!files.subjects().isEmpty(), !scope.subjects().isEmpty()));
         requireSettings(
@@ -215,13 +217,7 @@ final class ClusterReader {
     /// Fails if the user may not read the settings of a resource that seems to have none.
     private void requireSettings(
             ClusterState state, boolean hasCluster, Predicate<String> topics, Set<String> groups) {
-        var caller = state.caller();
-        if (!caller.needsAcls()
-                && state.acls().stream()
-                        .noneMatch(
-                                acl ->
-                                        acl.permission() == AclPermission.DENY
-                                                && caller.isNamedBy(acl))) {
+        if (!state.restrictsCaller()) {
             return;
         }
         var doubtful = new ArrayList<ConfigResource>();

@@ -86,7 +86,7 @@ final class PlanExecutor {
                         () -> each(Change.TopicUpdate.class, this::removeInterimSettings),
                         () ->
                                 sender.createTopics(
-                                        /* validateOnly= */ false, UnaryOperator.identity()),
+                                        plan.changes(Change.TopicCreation.class), /* validateOnly= */ false, UnaryOperator.identity()),
                         this::updateReplication,
                         () -> each(Change.GroupUpdate.class, this::updateGroup),
                         () ->

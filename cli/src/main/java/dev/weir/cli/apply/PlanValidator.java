@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.apply;
 
+import java.util.HashSet;
 import com.google.common.collect.Maps;
 
 import dev.weir.api.v1.DeletionEstimate;
@@ -38,6 +39,7 @@ final class PlanValidator {
     private final WeirClient client;
     private final Plan plan;
     private final ClusterState.Caller caller;
+    private final boolean isRestricted;
     private final ChangeSender sender;
 
     /// Sorted, because concurrent calls add to it.
@@ -48,10 +50,11 @@ final class PlanValidator {
     /// @param warnings the records that the plan deletes
     record Result(List<ChangeSender.Rejection> rejections, List<Warning> warnings) {}
 
-    PlanValidator(WeirClient client, Plan plan, ClusterState.Caller caller, ChangeSender sender) {
+    PlanValidator(WeirClient client, Plan plan, ClusterState cluster, ChangeSender sender) {
         this.client = client;
         this.plan = plan;
-        this.caller = caller;
+        this.caller = cluster.caller();
+        this.isRestricted = cluster.restrictsCaller();
         this.sender = sender;
     }
 
@@ -69,7 +72,7 @@ final class PlanValidator {
         var rejections =
                 new ArrayList<>(
                         sender.createTopics(
-                                /* validateOnly= */ true,
+                                topicsToCheck(), /* validateOnly= */ true,
                                 configs -> {
                                     var all = new TreeMap<>(plan.newDefaults());
                                     all.putAll(configs);
@@ -94,6 +97,20 @@ final class PlanValidator {
                 deletions.stream()
                         .map(text -> new Warning(Warning.Severity.CONFIRM, text))
                         .toList());
+    }
+
+    /// Unless ACLs apply, new topics that differ only in their names are equally valid, so one of
+    /// them stands for all.
+    private List<Change.TopicCreation> topicsToCheck() {
+        var seen = new HashSet<String>();
+        var topics = new ArrayList<Change.TopicCreation>();
+        for (var creation : plan.changes(Change.TopicCreation.class)) {
+            var topic = creation.topic();
+            if (isRestricted || seen.add(topic.numPartitions() + " " + topic.replicationFactor() + topic.configs())) {
+                topics.add(creation);
+            }
+        }
+        return topics;
     }
 
     private Optional<ChangeSender.Rejection> denial(Change change, UserAction action) {
@@ -191,7 +208,7 @@ final class PlanValidator {
     }
 
     private void requireOnTopic(String topic, UserAction action) {
-        if (!caller.isSuperUser()) {
+        if (isRestricted) {
             require(ClusterReader.deniedActions(client, topic), action);
         }
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.apply.core;
 
+import dev.weir.common.security.AclPermission;
 import dev.weir.api.v1.UserAction;
 import dev.weir.cli.config.ConfigValues;
 import dev.weir.cli.schema.copy.RegistryExport;
@@ -53,6 +54,12 @@ public record ClusterState(
             int partitions,
             SortedSet<Integer> replicationFactors,
             SortedMap<String, String> configs) {}
+
+    /// Returns whether ACLs may refuse the user something, or hide something from it.
+    public boolean restrictsCaller() {
+        return caller.needsAcls()
+                || acls.stream().anyMatch(acl -> acl.permission() == AclPermission.DENY && caller.isNamedBy(acl));
+    }
 
     /// Returns the value that topics inherit if the cluster has the given settings, or empty if it
     /// is unknown or depends on the topic.

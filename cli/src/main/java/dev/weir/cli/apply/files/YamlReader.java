@@ -90,7 +90,10 @@ final class YamlReader {
                         ? ""
                         : " (%s that starts in line %d)"
                                 .formatted(context, line(e.getContextMark()));
-        var remedy = context.contains("alias") ? ": write '*' in quotes" : "";
+        var remedy =
+                context.contains("alias")
+                        ? ": write '*' in quotes"
+                        : ": check the indentation, the quotes, and the space after each ':'";
         return "invalid YAML: " + e.getProblem() + start + remedy;
     }
 
