@@ -48,6 +48,7 @@ abstract class AbstractPlanCommand extends ClientCommand {
     private static final Set<String> OUTDATED =
             Set.of(
                     ErrorReasons.TOPIC_EXISTS,
+                    ErrorReasons.UNKNOWN_TOPIC_ID,
                     ErrorReasons.UNKNOWN_TOPIC_OR_PARTITION,
                     ErrorReasons.CHANGE_OUTCOME_UNKNOWN);
 
@@ -130,7 +131,7 @@ abstract class AbstractPlanCommand extends ClientCommand {
             ClusterState.Caller caller) {
         for (int attempt = 1; ; attempt++) {
             var cluster = reader.readFor(files, caller);
-var plan = Planner.plan(files, cluster, prunes);
+            var plan = Planner.plan(files, cluster, prunes);
             var sender = new ChangeSender(client.admin(), plan, allowsKeyRemapping);
             var validation = new PlanValidator(client, plan, cluster, sender).validate();
             var rejections = new ArrayList<>(validation.rejections());

@@ -111,7 +111,10 @@ final class ChangeSender {
     /// Creates or validates topics.
     ///
     /// @param adjust returns the settings to send
-    List<Rejection> createTopics(List<Change.TopicCreation> creations, boolean validateOnly, UnaryOperator<Map<String, String>> adjust) {
+    List<Rejection> createTopics(
+            List<Change.TopicCreation> creations,
+            boolean validateOnly,
+            UnaryOperator<Map<String, String>> adjust) {
         Function<Change.TopicCreation, NewTopic> toRequest =
                 change -> {
                     var topic = change.topic();
@@ -123,8 +126,7 @@ final class ChangeSender {
                 };
         var rejections = new ArrayList<Rejection>();
         var toRetry = new ArrayList<Change.TopicCreation>();
-        for (var batch :
-                Lists.partition(creations, MAX_TOPICS_PER_REQUEST)) {
+        for (var batch : Lists.partition(creations, MAX_TOPICS_PER_REQUEST)) {
             List<CreateTopicResult> results;
             try {
                 results =

@@ -47,7 +47,7 @@ record ChangeSummary(String action, String kind, String name, List<String> detai
                 var detail = "replication-factor " + Joiner.on('/').join(before) + " -> " + after;
                 yield new ChangeSummary(UPDATE, "topic", topic, List.of(detail));
             }
-            case Change.TopicDeletion(var topic, _) ->
+            case Change.TopicDeletion(var topic, _, _) ->
                     new ChangeSummary(DELETE, "topic", topic, List.of());
             case Change.GroupUpdate(var group, var settings, _) ->
                     ofSettings("group settings", group, settings);

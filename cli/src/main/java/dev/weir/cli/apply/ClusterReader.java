@@ -18,7 +18,6 @@ import dev.weir.client.ErrorReasons;
 import dev.weir.client.WeirClient;
 import dev.weir.common.config.ConfigKeys;
 import dev.weir.common.security.Acl;
-import dev.weir.common.security.AclPermission;
 import dev.weir.common.security.QuotaEntity;
 import dev.weir.common.validation.TopicNameValidator;
 
@@ -176,7 +175,8 @@ final class ClusterReader {
                     settings.getOrDefault("topic/" + topic.getName(), Collections.emptySortedMap());
             topics.put(
                     topic.getName(),
-                    new ClusterState.Topic(topic.getPartitionsCount(), factors, configs));
+                    new ClusterState.Topic(
+                            topic.getId(), topic.getPartitionsCount(), factors, configs));
         }
         topics.keySet().removeAll(TopicNameValidator.internalNames());
         return topics;

@@ -2,6 +2,7 @@
 package dev.weir.cli.apply;
 
 import dev.weir.api.v1.QuotaAlteration;
+import dev.weir.api.v1.TopicDescription;
 import dev.weir.api.v1.UserAction;
 import dev.weir.cli.apply.core.Change;
 import dev.weir.cli.apply.core.ClusterState;
@@ -86,13 +87,12 @@ final class PlanExecutor {
                         () -> each(Change.TopicUpdate.class, this::removeInterimSettings),
                         () ->
                                 sender.createTopics(
-                                        plan.changes(Change.TopicCreation.class), /* validateOnly= */ false, UnaryOperator.identity()),
+                                        plan.changes(Change.TopicCreation.class),
+                                        /* validateOnly= */ false,
+                                        UnaryOperator.identity()),
                         this::updateReplication,
                         () -> each(Change.GroupUpdate.class, this::updateGroup),
-                        () ->
-                                each(
-                                        Change.TopicDeletion.class,
-                                        deletion -> client.admin().deleteTopic(deletion.topic())),
+                        () -> each(Change.TopicDeletion.class, this::deleteTopic),
                         schemas::deleteVersions,
                         this::updateQuotas,
                         () -> restrictsCaller ? createAcls() : List.of(),
@@ -150,6 +150,11 @@ final class PlanExecutor {
                             + " progress");
         }
         return rejections;
+    }
+
+    private void deleteTopic(Change.TopicDeletion deletion) {
+        var topic = TopicDescription.newBuilder().setName(deletion.topic()).setId(deletion.id());
+        client.admin().deleteTopic(topic.build());
     }
 
     private void updateGroup(Change.GroupUpdate update) {

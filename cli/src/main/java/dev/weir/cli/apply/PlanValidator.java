@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.apply;
 
-import java.util.HashSet;
 import com.google.common.collect.Maps;
 
 import dev.weir.api.v1.DeletionEstimate;
@@ -24,6 +23,7 @@ import dev.weir.common.validation.TopicNameValidator;
 import io.grpc.Status;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -72,7 +72,8 @@ final class PlanValidator {
         var rejections =
                 new ArrayList<>(
                         sender.createTopics(
-                                topicsToCheck(), /* validateOnly= */ true,
+                                topicsToCheck(),
+                                /* validateOnly= */ true,
                                 configs -> {
                                     var all = new TreeMap<>(plan.newDefaults());
                                     all.putAll(configs);
@@ -106,7 +107,12 @@ final class PlanValidator {
         var topics = new ArrayList<Change.TopicCreation>();
         for (var creation : plan.changes(Change.TopicCreation.class)) {
             var topic = creation.topic();
-            if (isRestricted || seen.add(topic.numPartitions() + " " + topic.replicationFactor() + topic.configs())) {
+            if (isRestricted
+                    || seen.add(
+                            topic.numPartitions()
+                                    + " "
+                                    + topic.replicationFactor()
+                                    + topic.configs())) {
                 topics.add(creation);
             }
         }
@@ -136,7 +142,7 @@ final class PlanValidator {
             }
             case Change.ReplicationUpdate(var topic, _, int factor, _) ->
                     client.admin().reassignments().changeReplicationFactor(topic, factor, true);
-            case Change.TopicDeletion(var topic, _) -> {
+            case Change.TopicDeletion(var topic, _, _) -> {
                 var contents = TopicContents.of(client.admin().describeTopic(topic).getTopic());
                 deletions.add("topic %s is deleted with %s".formatted(topic, contents.describe()));
                 requireOnTopic(topic, UserAction.USER_ACTION_DELETE_TOPIC);

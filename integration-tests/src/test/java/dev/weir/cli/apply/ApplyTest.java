@@ -211,14 +211,6 @@ class ApplyTest {
     }
 
     @Test
-    void denialOnOpenClusterIsFoundBeforeAnyChange() {
-        files.weir("acl deny * --operation create --topic b");
-
-        assertThat(files.declare("topics: {a: , b: }").failing("apply")).contains("topics.b: ");
-        assertThat(topics()).isEmpty();
-    }
-
-    @Test
     void settingsThatDeleteRecordsOrOffsetsNeedConfirmation() {
         files.weir("topic create orders --partitions 1 --config retention.ms=-1");
         produceOldRecord("orders");

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.apply.core;
 
+import com.google.protobuf.ByteString;
+
 import dev.weir.api.v1.SchemaSettings;
 import dev.weir.api.v1.SchemaVersion;
 import dev.weir.client.NewTopic;
@@ -35,8 +37,8 @@ public sealed interface Change {
     record ReplicationUpdate(String topic, SortedSet<Integer> oldFactors, int factor, Location at)
             implements Change {}
 
-    /// Deletes a topic with its records.
-    record TopicDeletion(String topic, Location at) implements Change {}
+    /// Deletes a topic with its records. The id protects a later topic of the same name.
+    record TopicDeletion(String topic, ByteString id, Location at) implements Change {}
 
     /// Changes or removes a group's settings. Its offsets stay.
     record GroupUpdate(String group, SettingsChange settings, Location at) implements Change {}

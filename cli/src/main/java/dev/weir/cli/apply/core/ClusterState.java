@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.apply.core;
 
-import dev.weir.common.security.AclPermission;
+import com.google.protobuf.ByteString;
+
 import dev.weir.api.v1.UserAction;
 import dev.weir.cli.config.ConfigValues;
 import dev.weir.cli.schema.copy.RegistryExport;
 import dev.weir.common.config.ConfigKey;
 import dev.weir.common.security.Acl;
+import dev.weir.common.security.AclPermission;
 import dev.weir.common.security.QuotaEntity;
 
 import java.util.Map;
@@ -51,6 +53,7 @@ public record ClusterState(
     ///
     /// @param replicationFactors those of all partitions, once their reassignments are complete
     public record Topic(
+            ByteString id,
             int partitions,
             SortedSet<Integer> replicationFactors,
             SortedMap<String, String> configs) {}
@@ -58,7 +61,11 @@ public record ClusterState(
     /// Returns whether ACLs may refuse the user something, or hide something from it.
     public boolean restrictsCaller() {
         return caller.needsAcls()
-                || acls.stream().anyMatch(acl -> acl.permission() == AclPermission.DENY && caller.isNamedBy(acl));
+                || acls.stream()
+                        .anyMatch(
+                                acl ->
+                                        acl.permission() == AclPermission.DENY
+                                                && caller.isNamedBy(acl));
     }
 
     /// Returns the value that topics inherit if the cluster has the given settings, or empty if it

@@ -52,9 +52,12 @@ final class TopicPlanner {
             planCluster(files.cluster().orElseThrow().at());
         }
         files.topics().forEach(this::planTopic);
-        for (var name : cluster.topics().keySet()) {
+        for (var topic : cluster.topics().entrySet()) {
+            var name = topic.getKey();
             if (!files.topics().containsKey(name)) {
-                plan.prune(scope -> scope.hasTopic(name), at -> new Change.TopicDeletion(name, at));
+                plan.prune(
+                        scope -> scope.hasTopic(name),
+                        at -> new Change.TopicDeletion(name, topic.getValue().id(), at));
             }
         }
     }
