@@ -57,6 +57,10 @@ final class DeadLetterResend {
     private final long endMs = Clock.SYSTEM.monotonicMs() + STEP_MS;
     private boolean hasProgress;
     private @Nullable ApiError invalidLetter;
+
+    /// The latest position in the current partition up to which this step has handled the letters.
+    private @Nullable ResendPosition lastReached;
+
     private long resent;
     private long skipped;
 
@@ -95,6 +99,7 @@ final class DeadLetterResend {
             long end = Math.min(ends.get(number), cursor.endOffset());
             var stored = cursor.storedPosition(details);
             long offset = cursor.startOffset(stored);
+            lastReached = null;
             while (offset < end) {
                 if (invalidLetter != null && resent + skipped == 0) {
                     throw new ApiException(invalidLetter);
@@ -106,7 +111,9 @@ final class DeadLetterResend {
                         stored.claim().isPresent()
                                 ? finishClaim(cursor, stored, offset)
                                 : resendRange(cursor, stored, offset, end);
-                offset = cursor.startOffset(stored);
+                // A position after a gap in the log cannot be validated, so the step trusts its
+                // own.
+                offset = stored.equals(lastReached) ? stored.offset() : cursor.startOffset(stored);
                 transfer.releaseMemory();
                 hasProgress = true;
             }
@@ -178,6 +185,7 @@ final class DeadLetterResend {
     private ResendPosition advance(
             ResendCursor cursor, ResendPosition stored, long offset, ResendBatch batch) {
         var next = cursor.positionAt(offset);
+        lastReached = next;
         var conflict = save(cursor, stored, next);
         if (conflict.isEmpty()) {
             resent += batch.resent();
