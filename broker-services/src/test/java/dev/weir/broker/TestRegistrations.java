@@ -21,6 +21,11 @@ public final class TestRegistrations {
 
     /// Returns the registration of a new process of the node.
     public static BrokerRegistered of(int nodeId, long number) {
+        return of(nodeId, number, 1);
+    }
+
+    /// Like [#of(int, long)], for a version that supports the feature levels up to `maxLevel`.
+    public static BrokerRegistered of(int nodeId, long number, int maxLevel) {
         var endpoint = new Endpoint("localhost", 9400);
         return new BrokerRegistered(
                 new BrokerRegistration(
@@ -32,6 +37,6 @@ public final class TestRegistrations {
                         Optional.empty(),
                         List.of(new UUID(0, nodeId)),
                         1,
-                        1));
+                        maxLevel));
     }
 }

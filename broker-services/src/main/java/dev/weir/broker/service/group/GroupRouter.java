@@ -28,6 +28,8 @@ import dev.weir.broker.service.group.share.core.ShareEvent;
 import dev.weir.broker.service.group.share.core.ShareResult;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.common.feature.FeatureLevels;
+import dev.weir.metadata.image.BrokerState;
+import dev.weir.metadata.image.ClusterImage;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -222,23 +224,25 @@ public record GroupRouter(
     /// Fails with `UPGRADE_INCOMPLETE` if a request has preconditions that a node would ignore.
     public CompletableFuture<Void> requirePreconditions(
             int coordinatorId, boolean hasPreconditions) {
-        boolean isOlder =
-                metadata.image()
-                        .brokers()
-                        .broker(coordinatorId)
-                        .filter(
-                                broker ->
-                                        broker.registration().weirVersionMax()
-                                                < FeatureLevels.LEVEL_14)
-                        .isPresent();
-        return hasPreconditions && isOlder
-                ? CompletableFuture.failedFuture(
-                        new ApiException(
-                                ApiError.of(
-                                        ErrorReason.UPGRADE_INCOMPLETE,
-                                        "the group's coordinator, node %d, runs an older version that cannot check whether the group has moved; upgrade it, or reset the offsets with the weir command"
-                                                .formatted(coordinatorId))))
-                : CompletableFuture.completedFuture(null);
+        return CompletableFuture.runAsync(
+                () -> {
+                    if (hasPreconditions) {
+                        requirePreconditions(metadata.image(), coordinatorId);
+                    }
+                },
+                Runnable::run);
+    }
+
+    static void requirePreconditions(ClusterImage image, int coordinatorId) {
+        var registration = image.brokers().broker(coordinatorId).map(BrokerState::registration);
+        if (registration.isPresent()
+                && registration.get().weirVersionMax() < FeatureLevels.LEVEL_14) {
+            throw new ApiException(
+                    ApiError.of(
+                            ErrorReason.UPGRADE_INCOMPLETE,
+                            "the group's coordinator, node %d, runs an older version that cannot check whether the group has moved; upgrade it, or reset the offsets with the weir command"
+                                    .formatted(coordinatorId)));
+        }
     }
 
     /// Describes a reset of `partitions`. Omits those whose topic has been deleted since.
