@@ -44,8 +44,10 @@ public interface ShareGroupAdmin {
     CountDeadLettersResponse countDeadLetters(String group);
 
     /// Like [#resendDeadLetters(String, int, List, boolean)], but only for the letters that
-    /// [#countDeadLetters] has counted. Fails with `PRECONDITION_FAILED` if the group has another
-    /// dead-letter topic by now.
+    /// [#countDeadLetters] has counted. Fails with `PRECONDITION_FAILED` if the group's dead-letter
+    /// topic has been replaced since.
+    ///
+    /// @param skipsInvalid whether to skip letters that cannot be resent as they are
     ResendDeadLettersResponse resendDeadLetters(
             String group, CountDeadLettersResponse counted, boolean skipsInvalid);
 
