@@ -15,7 +15,7 @@ import dev.weir.broker.foundation.error.MessageSanitizer;
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /// Explains why protobuf's JSON parser has refused a number or a boolean. The parser's own message,
@@ -99,7 +99,7 @@ final class JsonFieldErrors {
                             isValid(text, BigDecimal::longValueExact)
                                     ? ""
                                     : "a whole number of at most 18 digits";
-                    case FLOAT, DOUBLE -> isValid(text, _ -> {}) ? "" : "a number";
+                    case FLOAT, DOUBLE -> isValid(text, BigDecimal::doubleValue) ? "" : "a number";
                     case BOOLEAN ->
                             text.equals("true") || text.equals("false") ? "" : "true or false";
                     default -> "";
@@ -111,10 +111,10 @@ final class JsonFieldErrors {
                                 .formatted(name, accepted, MessageSanitizer.quote(text)));
     }
 
-    private static boolean isValid(String text, Consumer<BigDecimal> conversion) {
+    private static boolean isValid(String text, Function<BigDecimal, Number> conversion) {
         try {
             // Unlike the constructor of BigDecimal, this limits the digits and the exponent.
-            conversion.accept(new JsonPrimitive(text).getAsBigDecimal());
+            var _ = conversion.apply(new JsonPrimitive(text).getAsBigDecimal());
             return true;
         } catch (NumberFormatException | ArithmeticException _) {
             return false;
