@@ -9,6 +9,7 @@ import dev.weir.broker.kafka.KafkaErrors;
 import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.broker.kafka.LeaderHintResolver;
 import dev.weir.broker.service.fetch.FetchService;
+import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.replica.Partition;
 
 import org.apache.kafka.common.Uuid;
@@ -16,6 +17,8 @@ import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.NodeEndpoint;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 import java.util.List;
 
@@ -25,6 +28,8 @@ import java.util.List;
 ///
 /// Thread-safe.
 record FetchReplicaResolver(FetchService service, LeaderHintResolver leaders) {
+
+    private static final Logger LOG = LoggerFactory.getLogger(FetchReplicaResolver.class);
 
     /// The first version that a follower may serve (KIP-392).
     private static final int FOLLOWER_VERSION = 11;
@@ -47,6 +52,10 @@ record FetchReplicaResolver(FetchService service, LeaderHintResolver leaders) {
                             ? new RequestedTopic.ByName(name.topic())
                             : new RequestedTopic.ById(KafkaUuids.toJava(name.topicId()));
             var local = service.replicaForRecords(call.caller(), key, name.partition());
+            if (differsFromKafkaFormat(local.topic().name())) {
+                refuseFormat(local.topic().name(), data, call);
+                return false;
+            }
             var replica = local.replica();
             var error = LeaderEpochValidator.check(replica, cached.leaderEpoch(), allowsFollower);
             if (error != Errors.NONE) {
@@ -70,6 +79,27 @@ record FetchReplicaResolver(FetchService service, LeaderHintResolver leaders) {
             }
             return false;
         }
+    }
+
+    private static boolean differsFromKafkaFormat(String topic) {
+        return topic.equals(TopicNameValidator.CONSUMER_OFFSETS_TOPIC)
+                || topic.equals(TopicNameValidator.TRANSACTION_STATE_TOPIC);
+    }
+
+    /// A tool such as Burrow would skip the records that it cannot parse, and show a cluster
+    /// without groups. A `Fetch` response has no error message, so the log gives the remedy.
+    private static void refuseFormat(String topic, PartitionData data, KafkaCall call) {
+        data.setErrorCode(Errors.UNSUPPORTED_FOR_MESSAGE_FORMAT.code());
+        data.setAbortedTransactions(List.of());
+        LOG.atWarn()
+                .addKeyValue("topic", topic)
+                .addKeyValue("user", call.caller().principal().name())
+                .addKeyValue("host", call.caller().host())
+                .log(
+                        "Refused a Kafka client's fetch of an internal topic, because its records"
+                            + " do not have Kafka's format. Monitor groups with Weir's metrics, or"
+                            + " with a tool that uses Kafka's admin API; see"
+                            + " docs/guides/monitoring.md");
     }
 
     /// As in Kafka, the client needs no rack. Some clients repeat a fetch at the former leader if
