@@ -289,114 +289,160 @@ tests:
   - name: WeirGroupLagging
     interval: 1m
     input_series:
-      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="GROUP_LAGGING",severity="degraded",node=""}', values: '_ 1x80'}
-      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="GROUP_WITHOUT_MEMBERS",severity="degraded",node=""}', values: '_ 1x80'}
+      # Two controllers overlap, and the scraper may not describe two other groups.
+      - {series: 'weir_cluster_findings{job="weir",instance="node-2",code="GROUP_LAGGING",severity="degraded",node="",group="billing"}', values: '_ 1x80'}
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="GROUP_LAGGING",severity="degraded",node="",group="billing"}', values: '_ 1x80'}
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="GROUP_WITHOUT_MEMBERS",severity="degraded",node=""}', values: '_ 2x80'}
     alert_rule_test:
       - {eval_time: 0m, alertname: WeirGroupLagging, exp_alerts: []}
       - eval_time: 13m
         alertname: WeirGroupLagging
         exp_alerts:
+          - exp_labels: {severity: warning, job: weir, group: billing}
+            exp_annotations:
+              runbook: docs/guides/runbook.md#weirgrouplagging
+              summary: 'Group billing lags or has no members'
           - exp_labels: {severity: warning, job: weir}
             exp_annotations:
               runbook: docs/guides/runbook.md#weirgrouplagging
-              summary: 'Consumer groups that lag or have no members: 2'
+              summary: 'Group (hidden) lags or has no members'
   - name: WeirGroupMissedRecords
     interval: 1m
     input_series:
-      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="GROUP_RECORDS_REMOVED",severity="degraded",node=""}', values: '_ 2x80'}
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="GROUP_RECORDS_REMOVED",severity="degraded",node="",group="billing"}', values: '_ 1x80'}
     alert_rule_test:
       - {eval_time: 1m, alertname: WeirGroupMissedRecords, exp_alerts: []}
       - eval_time: 4m
         alertname: WeirGroupMissedRecords
         exp_alerts:
-          - exp_labels: {severity: critical, job: weir}
+          - exp_labels: {severity: critical, job: weir, group: billing}
             exp_annotations:
               runbook: docs/guides/runbook.md#weirgroupmissedrecords
-              summary: 'Consumer groups that missed records because of retention or a deletion: 2'
+              summary: 'Group billing missed records because of retention or a deletion'
       - {eval_time: 8m, alertname: WeirClusterDegraded, exp_alerts: []}
+  - name: WeirGroupMetricsMissing
+    interval: 1m
+    input_series:
+      - {series: 'weir_controller_active{job="weir",instance="node-1"}', values: '1x80'}
+      - {series: 'weir_metrics_groups_complete{job="weir",instance="node-1"}', values: '1x20 0x60'}
+      # The lag of billing becomes unknown.
+      - {series: 'weir_group_members{job="weir",instance="node-1",group="billing"}', values: '1x80'}
+      - {series: 'weir_group_lag_records{job="weir",instance="node-1",group="billing"}', values: '5 5 stale'}
+      # This group disappears. That is a deletion as long as the scrapes have every group.
+      - {series: 'weir_group_members{job="weir",instance="node-1",group="report"}', values: '0 0 stale'}
+      - {series: 'weir_group_lag_records{job="weir",instance="node-1",group="report"}', values: '5 5 stale'}
+      # This group has never committed.
+      - {series: 'weir_group_members{job="weir",instance="node-1",group="tail"}', values: '1x80'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: WeirGroupMetricsMissing, exp_alerts: []}
+      - eval_time: 15m
+        alertname: WeirGroupMetricsMissing
+        exp_alerts:
+          - &billing
+            exp_labels: {severity: warning, job: weir, group: billing}
+            exp_annotations:
+              runbook: docs/guides/runbook.md#weirgroupmetricsmissing
+              summary: 'The lag of group billing is no longer reported'
+      - eval_time: 30m
+        alertname: WeirGroupMetricsMissing
+        exp_alerts:
+          - *billing
+          - exp_labels: {severity: warning, job: weir, group: report}
+            exp_annotations:
+              runbook: docs/guides/runbook.md#weirgroupmetricsmissing
+              summary: 'The lag of group report is no longer reported'
   - name: WeirShareRecordOld
     interval: 1m
     input_series:
-      - {series: 'weir_share_max_lag_seconds{job="weir",instance="node-1"}', values: '3600+60x80'}
-      - {series: 'weir_share_max_lag_seconds{job="weir",instance="node-2"}', values: '3000x80'}
+      - {series: 'weir_group_lag_seconds{job="weir",instance="node-1",group="mail"}', values: '3600+60x80'}
+      - {series: 'weir_queue_waiting_records{job="weir",instance="node-1",group="mail"}', values: '1x80'}
+      - {series: 'weir_share_max_lag_seconds{job="weir",instance="node-2"}', values: '3600+60x80'}
+      - {series: 'weir_group_lag_seconds{job="weir",instance="node-1",group="consumers"}', values: '9000x80'}
+      # The scraper of this cluster may not describe its groups.
+      - {series: 'weir_share_max_lag_seconds{job="weir-2",instance="node-1"}', values: '3600+60x80'}
+      - {series: 'weir_share_max_lag_seconds{job="weir-3",instance="node-1"}', values: '3000x80'}
     alert_rule_test:
       - {eval_time: 5m, alertname: WeirShareRecordOld, exp_alerts: []}
       - eval_time: 8m
         alertname: WeirShareRecordOld
         exp_alerts:
-          - exp_labels: {severity: warning, job: weir, instance: node-1}
+          - exp_labels: {severity: warning, job: weir, group: mail}
             exp_annotations:
               runbook: docs/guides/runbook.md#weirsharerecordold
-              summary: 'A share group on node-1 has an unfinished record that is over an hour old'
+              summary: 'Share group mail has an unfinished record that is over an hour old'
+          - exp_labels: {severity: warning, job: weir-2}
+            exp_annotations:
+              runbook: docs/guides/runbook.md#weirsharerecordold
+              summary: 'Share group (hidden) has an unfinished record that is over an hour old'
   - name: WeirShareRecordsFailing
     interval: 1m
     input_series:
-      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="SHARE_RECORDS_FAILING",severity="degraded",node=""}', values: '_ 2x80'}
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="SHARE_RECORDS_FAILING",severity="degraded",node="",group="billing"}', values: '_ 1x80'}
     alert_rule_test:
       - {eval_time: 5m, alertname: WeirShareRecordsFailing, exp_alerts: []}
       - eval_time: 8m
         alertname: WeirShareRecordsFailing
         exp_alerts:
-          - exp_labels: {severity: warning, job: weir}
+          - exp_labels: {severity: warning, job: weir, group: billing}
             exp_annotations:
               runbook: docs/guides/runbook.md#weirsharerecordsfailing
-              summary: 'Share groups with records that keep failing: 2'
+              summary: 'Share group billing has records that keep failing'
       - {eval_time: 8m, alertname: WeirClusterDegraded, exp_alerts: []}
   - name: WeirShareRecordsDiscarded
     interval: 1m
     input_series:
-      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="SHARE_RECORDS_GIVEN_UP",severity="degraded",node=""}', values: '_ 2x80'}
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="SHARE_RECORDS_GIVEN_UP",severity="degraded",node="",group="billing"}', values: '_ 1x80'}
     alert_rule_test:
       - {eval_time: 0m, alertname: WeirShareRecordsDiscarded, exp_alerts: []}
       - eval_time: 3m
         alertname: WeirShareRecordsDiscarded
         exp_alerts:
-          - exp_labels: {severity: warning, job: weir}
+          - exp_labels: {severity: warning, job: weir, group: billing}
             exp_annotations:
               runbook: docs/guides/runbook.md#weirsharerecordsdiscarded
-              summary: 'Share groups that have discarded records: 2'
+              summary: 'Share group billing has discarded records'
       - {eval_time: 8m, alertname: WeirClusterDegraded, exp_alerts: []}
   - name: WeirDeadLettersFailing
     interval: 1m
     input_series:
-      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="DEAD_LETTERS_FAILING",severity="degraded",node=""}', values: '_ 2x80'}
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="DEAD_LETTERS_FAILING",severity="degraded",node="",group="billing"}', values: '_ 1x80'}
     alert_rule_test:
       - {eval_time: 5m, alertname: WeirDeadLettersFailing, exp_alerts: []}
       - eval_time: 8m
         alertname: WeirDeadLettersFailing
         exp_alerts:
-          - exp_labels: {severity: warning, job: weir}
+          - exp_labels: {severity: warning, job: weir, group: billing}
             exp_annotations:
               runbook: docs/guides/runbook.md#weirdeadlettersfailing
-              summary: 'Share groups that cannot write to their dead-letter topic: 2'
+              summary: 'Share group billing cannot write to its dead-letter topic'
       - {eval_time: 8m, alertname: WeirClusterDegraded, exp_alerts: []}
   - name: WeirShareRecordsExpiring
     interval: 1m
     input_series:
-      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="GROUP_RECORDS_EXPIRING",severity="degraded",node=""}', values: '_ 2x80'}
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="GROUP_RECORDS_EXPIRING",severity="degraded",node="",group="billing"}', values: '_ 1x80'}
     alert_rule_test:
       - {eval_time: 5m, alertname: WeirShareRecordsExpiring, exp_alerts: []}
       - eval_time: 8m
         alertname: WeirShareRecordsExpiring
         exp_alerts:
-          - exp_labels: {severity: warning, job: weir}
+          - exp_labels: {severity: warning, job: weir, group: billing}
             exp_annotations:
               runbook: docs/guides/runbook.md#weirsharerecordsexpiring
-              summary: 'Share groups that will soon lose unfinished records to retention: 2'
+              summary: 'Share group billing will soon lose unfinished records to retention'
       - {eval_time: 8m, alertname: WeirClusterDegraded, exp_alerts: []}
   - name: WeirShareRecordsRemoved
     interval: 1m
     input_series:
-      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="SHARE_RECORDS_REMOVED",severity="degraded",node=""}', values: '_ 2x80'}
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="SHARE_RECORDS_REMOVED",severity="degraded",node="",group="billing"}', values: '_ 1x80'}
     alert_rule_test:
       - {eval_time: 0m, alertname: WeirShareRecordsRemoved, exp_alerts: []}
       - eval_time: 3m
         alertname: WeirShareRecordsRemoved
         exp_alerts:
-          - exp_labels: {severity: critical, job: weir}
+          - exp_labels: {severity: critical, job: weir, group: billing}
             exp_annotations:
               runbook: docs/guides/runbook.md#weirsharerecordsremoved
-              summary: 'Share groups that lost unfinished records to retention or truncation: 2'
+              summary: 'Share group billing lost unfinished records to retention or truncation'
       - {eval_time: 8m, alertname: WeirClusterDegraded, exp_alerts: []}
   - name: WeirRemoteReadFailing
     interval: 1m

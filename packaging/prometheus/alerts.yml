@@ -5,13 +5,14 @@
 #   scrape_configs:
 #     - job_name: weir
 #       static_configs: [{targets: ["node-1:9403", "node-2:9403", "node-3:9403"]}]    # each node's metrics.address
-#       # With tls.dir, add these lines. The files are the profile of a user with DESCRIBE on the cluster (docs/guides/monitoring.md).
+#       # With tls.dir, add these lines. The files are the profile of a user with DESCRIBE on the cluster, the topics and the groups (docs/guides/monitoring.md).
 #       scheme: https
 #       tls_config: {ca_file: weir/ca.crt, cert_file: weir/tls.crt, key_file: weir/tls.key}
 #
 # The cluster's metrics are the result of the health evaluation on the active controller (docs/guides/monitoring.md#health); other nodes show NaN.
 # The first four rules fire when that result is missing. WeirClusterUnhealthy and WeirClusterDegraded cover all findings that have no
-# rule of their own.
+# rule of their own. Two nodes can report a group during a failover, so the rules take the maximum for each group. An alert shows
+# "(hidden)" for a group that the scraper may not describe, or that metrics.max.series has left out.
 groups:
   - name: weir
     rules:
@@ -155,58 +156,75 @@ groups:
           summary: 'Node {{ $labels.node }} has corrupt records that could not be repaired yet'
           runbook: docs/guides/runbook.md#weirrecordscorrupt
       - alert: WeirGroupLagging
-        expr: sum by (job) (weir_cluster_findings{code=~"GROUP_LAGGING|GROUP_WITHOUT_MEMBERS"}) > 0
+        expr: max by (job, group) (weir_cluster_findings{code=~"GROUP_LAGGING|GROUP_WITHOUT_MEMBERS"}) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'Consumer groups that lag or have no members: {{ $value }}'
+          summary: 'Group {{ or $labels.group "(hidden)" }} lags or has no members'
           runbook: docs/guides/runbook.md#weirgrouplagging
       - alert: WeirGroupMissedRecords
-        expr: sum by (job) (weir_cluster_findings{code="GROUP_RECORDS_REMOVED"}) > 0
+        expr: max by (job, group) (weir_cluster_findings{code="GROUP_RECORDS_REMOVED"}) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: 'Consumer groups that missed records because of retention or a deletion: {{ $value }}'
+          summary: 'Group {{ or $labels.group "(hidden)" }} missed records because of retention or a deletion'
           runbook: docs/guides/runbook.md#weirgroupmissedrecords
-      - alert: WeirShareRecordOld
-        expr: weir_share_max_lag_seconds > 3600
+      # Either the group is reported without its lag, or it is missing from a scrape that may lack groups.
+      - alert: WeirGroupMetricsMissing
+        expr: >-
+          group by (job, group) (last_over_time(weir_group_lag_records[1h]))
+          unless on (job, group) weir_group_lag_records
+          unless on (job, group) (
+            last_over_time(weir_group_members[1h]) unless on (job, group) weir_group_members
+            and on (job) weir_metrics_groups_complete == 1
+          )
+          and on (job) weir_controller_active == 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'A share group on {{ $labels.instance }} has an unfinished record that is over an hour old'
+          summary: 'The lag of group {{ $labels.group }} is no longer reported'
+          runbook: docs/guides/runbook.md#weirgroupmetricsmissing
+      - alert: WeirShareRecordOld
+        expr: >-
+          max by (job, group) (weir_group_lag_seconds and weir_queue_waiting_records) > 3600
+          or on (job) max by (job) (weir_share_max_lag_seconds) > 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Share group {{ or $labels.group "(hidden)" }} has an unfinished record that is over an hour old'
           runbook: docs/guides/runbook.md#weirsharerecordold
       - alert: WeirShareRecordsFailing
-        expr: sum by (job) (weir_cluster_findings{code="SHARE_RECORDS_FAILING"}) > 0
+        expr: max by (job, group) (weir_cluster_findings{code="SHARE_RECORDS_FAILING"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'Share groups with records that keep failing: {{ $value }}'
+          summary: 'Share group {{ or $labels.group "(hidden)" }} has records that keep failing'
           runbook: docs/guides/runbook.md#weirsharerecordsfailing
       - alert: WeirShareRecordsDiscarded
-        expr: sum by (job) (weir_cluster_findings{code="SHARE_RECORDS_GIVEN_UP"}) > 0
+        expr: max by (job, group) (weir_cluster_findings{code="SHARE_RECORDS_GIVEN_UP"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: 'Share groups that have discarded records: {{ $value }}'
+          summary: 'Share group {{ or $labels.group "(hidden)" }} has discarded records'
           runbook: docs/guides/runbook.md#weirsharerecordsdiscarded
       - alert: WeirDeadLettersFailing
-        expr: sum by (job) (weir_cluster_findings{code="DEAD_LETTERS_FAILING"}) > 0
+        expr: max by (job, group) (weir_cluster_findings{code="DEAD_LETTERS_FAILING"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'Share groups that cannot write to their dead-letter topic: {{ $value }}'
+          summary: 'Share group {{ or $labels.group "(hidden)" }} cannot write to its dead-letter topic'
           runbook: docs/guides/runbook.md#weirdeadlettersfailing
       - alert: WeirShareRecordsExpiring
-        expr: sum by (job) (weir_cluster_findings{code="GROUP_RECORDS_EXPIRING"}) > 0
+        expr: max by (job, group) (weir_cluster_findings{code="GROUP_RECORDS_EXPIRING"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'Share groups that will soon lose unfinished records to retention: {{ $value }}'
+          summary: 'Share group {{ or $labels.group "(hidden)" }} will soon lose unfinished records to retention'
           runbook: docs/guides/runbook.md#weirsharerecordsexpiring
       - alert: WeirShareRecordsRemoved
-        expr: sum by (job) (weir_cluster_findings{code="SHARE_RECORDS_REMOVED"}) > 0
+        expr: max by (job, group) (weir_cluster_findings{code="SHARE_RECORDS_REMOVED"}) > 0
         labels: {severity: critical}
         annotations:
-          summary: 'Share groups that lost unfinished records to retention or truncation: {{ $value }}'
+          summary: 'Share group {{ or $labels.group "(hidden)" }} lost unfinished records to retention or truncation'
           runbook: docs/guides/runbook.md#weirsharerecordsremoved
       - alert: WeirRemoteReadFailing
         expr: max by (job, node) (weir_cluster_findings{code="REMOTE_READ_FAILING"}) > 0
@@ -278,10 +296,10 @@ groups:
           runbook: docs/guides/runbook.md#weirconnectionsrejected
       - alert: WeirClusterDegraded
         expr: >-
-          max by (job, code, node) (weir_cluster_findings{severity="degraded",
+          max by (job, code, node, group) (weir_cluster_findings{severity="degraded",
           code!~"NODE_DOWN|PARTITIONS_UNDER_REPLICATED|REASSIGNMENTS_BLOCKED|POSSIBLE_DATA_LOSS|QUORUM_RECOVERED|REPLICAS_AHEAD|DISK_NEARLY_FULL|NODE_STALLED|REPLICAS_CORRUPT|GROUP_LAGGING|GROUP_WITHOUT_MEMBERS|GROUP_RECORDS_REMOVED|DEAD_LETTERS_FAILING|SHARE_RECORDS_FAILING|SHARE_RECORDS_GIVEN_UP|GROUP_RECORDS_EXPIRING|SHARE_RECORDS_REMOVED|REMOTE_READ_FAILING|REMOTE_UPLOAD_STUCK|REMOTE_RECORDS_LOST|REMOTE_CLEANUP_STUCK|CLOCK_UNRELIABLE|CERTIFICATE_EXPIRING|GC_OVERLOADED|LIMIT_NEARLY_REACHED"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.job }} is degraded: {{ $labels.code }}'
+          summary: '{{ $labels.job }} is degraded: {{ $labels.code }}{{ with $labels.group }} in group {{ . }}{{ end }}'
           runbook: docs/guides/runbook.md#weirclusterdegraded

@@ -17,6 +17,13 @@ spec:
       {{- with $monitor.interval }}
       interval: {{ . }}
       {{- end }}
+      {{- $metricRelabelings := $monitor.metricRelabelings | default list }}
+      {{- if $monitor.kafkaExporter }}
+      params: {include: [kafka-exporter]}
+      {{- /* Dashboards for kafka-exporter expect one instance, but the reporting node can change. */}}
+      {{- $oneInstance := dict "action" "replace" "sourceLabels" (list "__name__") "regex" "kafka_.*" "targetLabel" "instance" "replacement" (include "weir.fullname" .) }}
+      {{- $metricRelabelings = prepend $metricRelabelings $oneInstance }}
+      {{- end }}
       {{- if $monitor.tlsConfig }}
       tlsConfig: {{ toJson $monitor.tlsConfig }}
       {{- else if eq $scheme "https" }}
@@ -38,5 +45,5 @@ spec:
         - action: replace
           targetLabel: job
           replacement: weir/{{ include "weir.namespace" . }}/{{ include "weir.fullname" . }}
-      metricRelabelings: {{ $monitor.metricRelabelings | default list | toJson }}
+      metricRelabelings: {{ toJson $metricRelabelings }}
 {{- end }}

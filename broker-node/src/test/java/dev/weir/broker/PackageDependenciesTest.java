@@ -97,6 +97,7 @@ class PackageDependenciesTest {
                     "status: schema admin coordinator error explain group limits metadata metrics"
                             + " net problem routing security share GRPC",
                     "health: admin explain group metadata problem security status",
+                    "export: group health metadata metrics problem security share status",
                     "reassignment: admin error explain metadata net security status GRPC",
                     // Parts of the node that only its start-up uses.
                     "broker.memory: config remote coordinator group grpc limits net",

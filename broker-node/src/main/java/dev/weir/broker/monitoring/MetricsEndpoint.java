@@ -6,15 +6,22 @@ import com.sun.net.httpserver.HttpHandler;
 
 import dev.weir.broker.foundation.limits.NodeProbes;
 import dev.weir.broker.foundation.metrics.NodeMetrics;
+import dev.weir.broker.foundation.metrics.ScrapeRequest;
+import dev.weir.broker.foundation.security.core.Visibility;
+
+import io.netty.handler.codec.http.QueryStringDecoder;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.Optional;
+import java.util.List;
 import java.util.concurrent.Semaphore;
 
 /// The HTTP handler for monitoring. `GET /metrics` returns the node's metrics in the Prometheus
 /// text format, and `GET /health` returns 200 if the node serves requests and 503 if not. `GET
 /// /health/NAME` does the same for each [NodeProbes.Probe]. `HEAD` returns the status alone.
+///
+/// kafka-exporter's series need `/metrics?include=kafka-exporter`. A Prometheus that also scrapes
+/// the real exporter would otherwise add them to that one's.
 ///
 /// Thread-safe. At most two scrapes are rendered at a time, and further ones block.
 public final class MetricsEndpoint implements HttpHandler {
@@ -23,24 +30,16 @@ public final class MetricsEndpoint implements HttpHandler {
 
     private static final String TEXT = "text/plain; version=0.0.4; charset=utf-8";
 
+    private static final String KAFKA_EXPORTER = "kafka-exporter";
+
     private final NodeMetrics metrics;
     private final NodeProbes probes;
-    private final Semaphore scrapes = new Semaphore(MAX_CONCURRENT_SCRAPES);
-    private final Gate gate;
+    private final MetricsGate gate;
+    private final Semaphore scrapes = new Semaphore(MAX_CONCURRENT_SCRAPES, true);
+    private final UnsentResponses unsent =
+            new UnsentResponses(Runtime.getRuntime().maxMemory() / 32);
 
-    /// The response to a request that may not read the metrics.
-    ///
-    /// @param status the HTTP status code
-    public record Refusal(int status, String message) {}
-
-    /// Decides who may read `/metrics`.
-    @FunctionalInterface
-    public interface Gate {
-        /// Returns the refusal, or empty to serve the request. May block and set response headers.
-        Optional<Refusal> check(HttpExchange exchange);
-    }
-
-    public MetricsEndpoint(NodeMetrics metrics, NodeProbes probes, Gate gate) {
+    public MetricsEndpoint(NodeMetrics metrics, NodeProbes probes, MetricsGate gate) {
         this.metrics = metrics;
         this.probes = probes;
         this.gate = gate;
@@ -79,19 +78,44 @@ public final class MetricsEndpoint implements HttpHandler {
     }
 
     private void scrape(HttpExchange exchange) throws IOException {
-        var refusal = gate.check(exchange);
-        if (refusal.isPresent()) {
-            send(exchange, refusal.get().status(), refusal.get().message() + "\n");
+        switch (gate.check(exchange)) {
+            case MetricsGate.Refusal(int status, var message) ->
+                    send(exchange, status, message + "\n");
+            case MetricsGate.Admitted(var visibility) -> scrape(exchange, visibility);
+        }
+    }
+
+    private void scrape(HttpExchange exchange, Visibility visibility) throws IOException {
+        var included =
+                new QueryStringDecoder(exchange.getRequestURI())
+                        .parameters()
+                        .getOrDefault("include", List.of());
+        if (!included.stream().allMatch(KAFKA_EXPORTER::equals)) {
+            send(
+                    exchange,
+                    400,
+                    "the only value of the parameter include is " + KAFKA_EXPORTER + "\n");
             return;
         }
-        String text;
+        var body =
+                render(
+                        new ScrapeRequest(
+                                visibility.topics(), visibility.groups(), !included.isEmpty()));
+        unsent.add(body.length);
+        try {
+            send(exchange, 200, body);
+        } finally {
+            unsent.remove();
+        }
+    }
+
+    private byte[] render(ScrapeRequest request) {
         scrapes.acquireUninterruptibly();
         try {
-            text = metrics.scrape();
+            return metrics.scrape(request).getBytes(StandardCharsets.UTF_8);
         } finally {
             scrapes.release();
         }
-        send(exchange, 200, text);
     }
 
     private static boolean isHead(HttpExchange exchange) {
@@ -99,7 +123,10 @@ public final class MetricsEndpoint implements HttpHandler {
     }
 
     private static void send(HttpExchange exchange, int status, String text) throws IOException {
-        var bytes = text.getBytes(StandardCharsets.UTF_8);
+        send(exchange, status, text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    private static void send(HttpExchange exchange, int status, byte[] bytes) throws IOException {
         exchange.getResponseHeaders().set("Content-Type", TEXT);
         if (isHead(exchange)) {
             exchange.sendResponseHeaders(status, -1);

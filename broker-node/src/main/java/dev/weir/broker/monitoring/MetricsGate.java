@@ -16,31 +16,37 @@ import dev.weir.broker.foundation.security.authn.ClientInfo;
 import dev.weir.broker.foundation.security.authn.ConnectionAuthenticator;
 import dev.weir.broker.foundation.security.authn.LoginFailure;
 import dev.weir.broker.foundation.security.authn.LoginResult;
-import dev.weir.broker.monitoring.MetricsEndpoint.Refusal;
-
-import java.util.Optional;
+import dev.weir.broker.foundation.security.core.Visibility;
 
 import javax.net.ssl.SSLSession;
 
 /// Decides who may read the HTTP endpoint `/metrics`. Over TLS, the caller must authenticate and
-/// have the `DESCRIBE` permission on the cluster. Plaintext connections need no credentials.
-/// Thread-safe.
+/// have the `DESCRIBE` permission on the cluster. Plaintext connections need no credentials, and
+/// are anonymous. Thread-safe.
 public record MetricsGate(
-        OriginValidator origins, AuthenticationService authentication, AccessControl access)
-        implements MetricsEndpoint.Gate {
+        OriginValidator origins, AuthenticationService authentication, AccessControl access) {
     private static final String PROTOCOL = "metrics";
 
-    @Override
-    public Optional<Refusal> check(HttpExchange exchange) {
+    /// Whether a request may read the metrics.
+    sealed interface Decision {}
+
+    /// @param status the HTTP status code
+    record Refusal(int status, String message) implements Decision {}
+
+    /// @param visibility the topics and groups that the response may name
+    record Admitted(Visibility visibility) implements Decision {}
+
+    /// May block, and may set response headers.
+    Decision check(HttpExchange exchange) {
         var foreignOrigin = origins.checkMetrics(exchange.getRequestHeaders());
         if (foreignOrigin.isPresent()) {
-            return Optional.of(new Refusal(403, foreignOrigin.get()));
+            return new Refusal(403, foreignOrigin.get());
         }
         var session = HttpListener.sessionOf(exchange);
         if (session == null) {
             return HttpListener.admit(exchange, Principal.ANONYMOUS)
-                    ? Optional.empty()
-                    : Optional.of(new Refusal(503, HttpListener.TOO_MANY_CONNECTIONS));
+                    ? new Admitted(access.visibility(caller(exchange, Principal.ANONYMOUS)))
+                    : new Refusal(503, HttpListener.TOO_MANY_CONNECTIONS);
         }
         var header = exchange.getRequestHeaders().getFirst("Authorization");
         var forwardedFor = exchange.getRequestHeaders().get(ClientAddress.FORWARDED_FOR);
@@ -49,13 +55,13 @@ public record MetricsGate(
                         .authenticate(header, () -> ClientAddress.forwardedClient(forwardedFor));
         return switch (result.join()) {
             case LoginResult.Rejected(var failure, _) when failure.isTemporary() ->
-                    Optional.of(new Refusal(503, failure.message()));
+                    new Refusal(503, failure.message());
             case LoginResult.Rejected(var failure, _) -> unauthenticated(exchange, failure);
             // An open client listener does not open this one.
             case LoginResult.Login login when login.isAnonymous() ->
                     unauthenticated(exchange, LoginFailure.NO_CREDENTIALS);
             case LoginResult.Login login when !HttpListener.admit(exchange, login.principal()) ->
-                    Optional.of(new Refusal(503, HttpListener.TOO_MANY_CONNECTIONS));
+                    new Refusal(503, HttpListener.TOO_MANY_CONNECTIONS);
             case LoginResult.Login login -> authorize(exchange, login);
         };
     }
@@ -78,24 +84,24 @@ public record MetricsGate(
         return created;
     }
 
-    private static Optional<Refusal> unauthenticated(HttpExchange exchange, LoginFailure failure) {
+    private static Decision unauthenticated(HttpExchange exchange, LoginFailure failure) {
         exchange.getResponseHeaders()
                 .set("WWW-Authenticate", "Basic realm=\"Weir\", charset=\"UTF-8\"");
-        return Optional.of(new Refusal(401, failure.message()));
+        return new Refusal(401, failure.message());
     }
 
-    private Optional<Refusal> authorize(HttpExchange exchange, LoginResult.Login login) {
-        var caller =
-                RequestContext.ofConnection(
-                        login.principal(),
-                        PROTOCOL,
-                        exchange.getRemoteAddress(),
-                        RequestContext.Source.CLIENT);
+    private Decision authorize(HttpExchange exchange, LoginResult.Login login) {
+        var caller = caller(exchange, login.principal());
         try {
             access.requireCluster(caller, Authorizer.Operation.DESCRIBE);
-            return Optional.empty();
+            return new Admitted(access.visibility(caller));
         } catch (ApiException denied) {
-            return Optional.of(new Refusal(403, denied.error().message()));
+            return new Refusal(403, denied.error().message());
         }
+    }
+
+    private static RequestContext caller(HttpExchange exchange, Principal principal) {
+        return RequestContext.ofConnection(
+                principal, PROTOCOL, exchange.getRemoteAddress(), RequestContext.Source.CLIENT);
     }
 }

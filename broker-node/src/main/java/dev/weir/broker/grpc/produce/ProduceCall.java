@@ -29,9 +29,9 @@ public abstract class ProduceCall implements ProduceBatchListener {
     private final MemoryBudget budget;
     private final RequestMeters meters;
     private long memoryBytes;
+    private @Nullable UUID topicId;
 
     // Set before the batch is submitted, for its receipt.
-    private @Nullable UUID topicId;
     private int partition;
     private boolean isAtLeastOnce;
 
@@ -59,8 +59,12 @@ public abstract class ProduceCall implements ProduceBatchListener {
         memoryBytes += bytes;
     }
 
-    final void expectReceipt(UUID topicId, int partition, boolean isAtLeastOnce) {
-        this.topicId = topicId;
+    final void setTopic(ResolvedTopic topic) {
+        topicId = topic.topicId();
+        onTopicResolved(topic);
+    }
+
+    final void expectReceipt(int partition, boolean isAtLeastOnce) {
         this.partition = partition;
         this.isAtLeastOnce = isAtLeastOnce;
     }
@@ -85,6 +89,9 @@ public abstract class ProduceCall implements ProduceBatchListener {
     @Override
     public final void onRejected(ApiError error) {
         meters.rejected("produce", error.reason().name());
+        if (topicId != null) {
+            meters.topicFailed(topicId, "produce", error.reason().name());
+        }
         respond(error);
     }
 }

@@ -139,7 +139,7 @@ public final class ProduceRequestDispatcher {
         Runnable append;
         try {
             var topic = session.topic(TopicRefs.key(request.getTopic()));
-            call.onTopicResolved(topic);
+            call.setTopic(topic);
             var options =
                     new ProduceSession.Options(
                             acks(request),
@@ -207,7 +207,7 @@ public final class ProduceRequestDispatcher {
         }
         int partition = request.getPartition();
         var batch = WritableBytes.of(request.getRecordBatch());
-        call.expectReceipt(topic.topicId(), partition, !ReceiptMessages.isSequenced(batch));
+        call.expectReceipt(partition, !ReceiptMessages.isSequenced(batch));
         return () -> session.append(topic, partition, batch, options, call);
     }
 

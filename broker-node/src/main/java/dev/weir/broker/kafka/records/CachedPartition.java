@@ -166,7 +166,7 @@ final class CachedPartition {
         return offset != isolation.endOffset(status.highWatermark(), status.lastStableOffset());
     }
 
-    private Partition replica() {
+    Partition replica() {
         if (replica == null) {
             throw new IllegalStateException(key + " has no replica");
         }

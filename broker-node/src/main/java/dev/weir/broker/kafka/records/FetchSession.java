@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.records;
 
+import dev.weir.broker.foundation.error.PartitionErrors;
 import dev.weir.broker.foundation.metrics.RequestMeters;
 import dev.weir.broker.foundation.security.Principal;
 import dev.weir.broker.kafka.records.InFlightFetch.Stage;
@@ -20,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.SequencedCollection;
 
 /// Serves the `Fetch` requests of one fetch session (KIP-227), tracking the client's partitions and
@@ -325,10 +327,17 @@ final class FetchSession {
         }
         var error = FetchErrorMapper.of(outcome, inFlight.call().version());
         if (error != Errors.NONE) {
+            countFailure(cached, outcome);
             cached.clearBounds();
             cached.responseData().setErrorCode(error.code()).setAbortedTransactions(null);
         }
         inFlight.requireResponse();
+    }
+
+    private void countFailure(CachedPartition cached, FetchOutcome outcome) {
+        var id = cached.replica().id();
+        var errors = new PartitionErrors(cached.key().topic(), id.partition(), OptionalInt.empty());
+        context.meters.topicFailed(id.topicId(), "fetch", errors.of(outcome).reason().name());
     }
 
     private void respond(InFlightFetch inFlight) {

@@ -370,6 +370,9 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
         public void onRejected(ApiError error) {
             // Counted here also behind a gateway, which sees only the less precise Kafka code.
             meters.rejected("produce", error.reason().name());
+            if (topic != null) {
+                meters.topicFailed(topic.topicId(), "produce", error.reason().name());
+            }
             result.setErrorMessage(error.message());
             var code =
                     isChecksumError(error) ? Errors.CORRUPT_MESSAGE : KafkaErrors.ofLookup(error);

@@ -5,10 +5,11 @@ import dev.weir.broker.foundation.config.BrokerConfigKey;
 import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.grpc.admin.ExplainGrpcHandler;
 import dev.weir.broker.grpc.status.ClusterStatusGrpcHandler;
-import dev.weir.broker.node.gauges.ClusterGauges;
 import dev.weir.broker.node.gauges.NodeGauges;
 import dev.weir.broker.operations.diagnostics.explain.ExplainService;
 import dev.weir.broker.operations.diagnostics.explain.ShareGroupExplainer;
+import dev.weir.broker.operations.diagnostics.export.SeriesCollector;
+import dev.weir.broker.operations.diagnostics.export.TopicErrorCleaner;
 import dev.weir.broker.operations.diagnostics.health.HealthService;
 import dev.weir.broker.operations.diagnostics.status.ClusterStatusCollector;
 import dev.weir.broker.operations.diagnostics.status.ClusterStatusService;
@@ -46,6 +47,7 @@ record ClusterStatusWiring(
         var status = start(context, shares);
         context.subscribe(status.incidents);
         var dependencies = context.dependencies;
+        context.subscribe(new TopicErrorCleaner(dependencies.metrics().topicErrors()));
         var shareGroups =
                 new ShareGroupExplainer(
                         shares.services(),
@@ -115,24 +117,35 @@ record ClusterStatusWiring(
             limitDiskShares(dependencies, timers);
         }
         var incidents = new OutageStartTracker();
-        var health =
-                new HealthService(
+        var forScrapes = collector.withoutReads();
+        var series =
+                new SeriesCollector(
                         metadata,
-                        access,
-                        context.configs,
-                        incidents,
-                        collector,
-                        dependencies.config().kafkaAdvertisedAddress() != null,
-                        node ->
-                                dependencies
-                                        .config()
-                                        .mayFormWithout(node.nodeId(), node.internalEndpoint()));
-        ClusterGauges.register(dependencies.metrics(), metadata, health, disks);
+                        forScrapes,
+                        health(context, incidents, forScrapes),
+                        shares.services().admin(),
+                        dependencies.metrics().topicErrors(),
+                        disks,
+                        dependencies.config().get(BrokerConfigKey.METRICS_MAX_SERIES));
+        dependencies.metrics().setSeriesSource(series::collect);
         return new ClusterStatusWiring(
                 new ClusterStatusService(metadata, access, collector, peers),
-                health,
+                health(context, incidents, collector),
                 incidents,
                 collector);
+    }
+
+    private static HealthService health(
+            WiringContext context, OutageStartTracker incidents, ClusterStatusCollector collector) {
+        var config = context.dependencies.config();
+        return new HealthService(
+                context.metadata,
+                context.access,
+                context.configs,
+                incidents,
+                collector,
+                config.kafkaAdvertisedAddress() != null,
+                node -> config.mayFormWithout(node.nodeId(), node.internalEndpoint()));
     }
 
     private static void limitDiskShares(ServiceDependencies dependencies, Scheduler timers) {

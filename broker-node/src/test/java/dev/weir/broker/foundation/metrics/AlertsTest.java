@@ -17,6 +17,7 @@ import java.util.Locale;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Checks that the alert rules and the dashboard use only existing metrics and health codes, and
 /// that every alert has a `promtool` test and a section in the runbook.
@@ -41,8 +42,10 @@ class AlertsTest {
         assertThat(named)
                 .allMatch(
                         name ->
-                                Arrays.stream(NodeMetric.values())
-                                        .map(NodeMetric::prometheusName)
+                                Stream.<MetricDefinition>concat(
+                                                Arrays.stream(NodeMetric.values()),
+                                                Arrays.stream(ResourceMetric.values()))
+                                        .map(MetricDefinition::prometheusName)
                                         .anyMatch(name.replaceFirst("_bucket$", "")::equals));
     }
 

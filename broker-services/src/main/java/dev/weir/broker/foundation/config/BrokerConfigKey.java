@@ -211,6 +211,15 @@ public record BrokerConfigKey<T>(
                     null,
                     "The address of `/metrics` and the probes, which use HTTPS if `tls.dir` is"
                             + " set. If not set, there is no metrics listener.");
+    public static final BrokerConfigKey<Integer> METRICS_MAX_SERIES =
+            optional(
+                    "metrics.max.series",
+                    ConfigValueType.integer(0, 10_000_000),
+                    "",
+                    "50000",
+                    "The maximum number of series for topics, groups and partitions in one scrape."
+                            + " Beyond it, the largest topics and the groups with the most lag"
+                            + " remain.");
     public static final BrokerConfigKey<Boolean> CONSOLE_ENABLE =
             optional(
                     "console.enable",

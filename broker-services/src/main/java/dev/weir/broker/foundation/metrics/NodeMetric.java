@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.foundation.metrics;
 
-/// The name, type and description of every metric that a node registers, apart from those of the
-/// JVM and Ratis.
+/// The metrics of a node and of the cluster as a whole, apart from those of the JVM and Ratis.
+/// Names follow the pattern `weir_<area>_<thing>_<unit>`.
 ///
 /// `docs/reference/metrics.md` is generated from this list, and a test checks that the page and the
 /// registry match it.
-public enum NodeMetric {
+public enum NodeMetric implements MetricDefinition {
     PRODUCE_REQUESTS(
             "weir_produce_requests_total",
             "counter",
@@ -459,8 +459,8 @@ public enum NodeMetric {
             "weir_cluster_findings",
             "gauge",
             "Current health findings (problems), by `code` (see `docs/reference/codes.md`),"
-                    + " `severity` (`broken` or `degraded`) and `node` (empty unless the finding"
-                    + " is about one node). A series exists only while it has findings."),
+                + " `severity` (`broken` or `degraded`), and the `node` or `group` if the finding"
+                + " is about one. A series exists only while it has findings."),
     CLUSTER_UNAVAILABLE_VOTERS(
             "weir_cluster_unavailable_voters",
             "gauge",
@@ -565,32 +565,18 @@ public enum NodeMetric {
         this.description = description;
     }
 
-    /// Returns the name that `/metrics` shows. Names follow the pattern
-    /// `weir_<area>_<thing>_<unit>`, and counters end in `_total`.
+    @Override
     public String prometheusName() {
         return prometheusName;
     }
 
-    /// Returns `counter`, `gauge` or `histogram`.
+    @Override
     public String kind() {
         return kind;
     }
 
-    /// Returns the description, in Markdown.
+    @Override
     public String description() {
         return description;
-    }
-
-    /// Returns the name without the suffix that the registry appends for the metric's type.
-    String meterName() {
-        return switch (kind) {
-            case "counter" -> without("_total");
-            case "histogram" -> without("_seconds");
-            default -> prometheusName;
-        };
-    }
-
-    private String without(String suffix) {
-        return prometheusName.substring(0, prometheusName.length() - suffix.length());
     }
 }

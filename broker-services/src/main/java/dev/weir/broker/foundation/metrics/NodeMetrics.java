@@ -16,6 +16,8 @@ import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.prometheus.metrics.model.registry.MultiCollector;
+import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 
 import java.time.Duration;
 import java.util.HashMap;
@@ -24,15 +26,17 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.DoubleSupplier;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /// Holds the node's Micrometer registry and records its metrics. Gauges read their values at scrape
-/// time, and no metric is per partition.
+/// time.
 ///
 /// Thread-safe; recording never blocks.
 public final class NodeMetrics implements RequestMeters, ReplicationLinkMeters, AutoCloseable {
@@ -66,6 +70,9 @@ public final class NodeMetrics implements RequestMeters, ReplicationLinkMeters, 
     private static final List<String> STREAM_APIS =
             List.of("produce", "fetch", "group", "transaction", "watch");
 
+    /// The additional series of the scrape that the current thread is rendering.
+    private static final ScopedValue<MetricSnapshots> ADDITIONAL_SERIES = ScopedValue.newInstance();
+
     private final PrometheusMeterRegistry registry =
             new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final JvmGcMetrics gc = new JvmGcMetrics();
@@ -92,6 +99,7 @@ public final class NodeMetrics implements RequestMeters, ReplicationLinkMeters, 
     private final AtomicInteger nodeConnections = new AtomicInteger();
     private final Map<String, AtomicInteger> streams = new ConcurrentHashMap<>();
     private final Map<String, Counter> requestErrors = new ConcurrentHashMap<>();
+    private final TopicErrorCounts topicErrors = new TopicErrorCounts();
     private final AtomicInteger kafkaConnections = new AtomicInteger();
     private final Map<String, Counter> kafkaRequests = new ConcurrentHashMap<>();
     private final Map<String, Counter> kafkaClosed = new ConcurrentHashMap<>();
@@ -99,6 +107,7 @@ public final class NodeMetrics implements RequestMeters, ReplicationLinkMeters, 
     private final Map<String, Counter> throttledRequests = new HashMap<>();
     private final Map<String, Counter> throttleTime = new HashMap<>();
     private final List<Runnable> scrapeTasks = new CopyOnWriteArrayList<>();
+    private volatile Function<ScrapeRequest, ScrapeSeries> seriesSource = _ -> new ScrapeSeries(0);
 
     /// Creates the registry with the node's own metrics and those of the JVM.
     public NodeMetrics() {
@@ -131,6 +140,8 @@ public final class NodeMetrics implements RequestMeters, ReplicationLinkMeters, 
         new FileDescriptorMetrics().bindTo(registry);
         new UptimeMetrics().bindTo(registry);
         gc.bindTo(registry);
+        MultiCollector additional = () -> ADDITIONAL_SERIES.orElse(MetricSnapshots.of());
+        registry.getPrometheusRegistry().register(additional);
     }
 
     /// Returns the registry, for libraries that register their own meters.
@@ -182,8 +193,8 @@ public final class NodeMetrics implements RequestMeters, ReplicationLinkMeters, 
                 .register(registry);
     }
 
-    /// Runs a task at the start of each scrape, on the scraping thread. It may block for a few
-    /// seconds, and two scrapes may run it at the same time.
+    /// Runs a task at the start of each scrape, on the scraping thread. Two scrapes may run it at
+    /// the same time.
     public void beforeScrape(Runnable task) {
         scrapeTasks.add(task);
     }
@@ -204,10 +215,26 @@ public final class NodeMetrics implements RequestMeters, ReplicationLinkMeters, 
         return (long) connectionRejections.count();
     }
 
+    public TopicErrorCounts topicErrors() {
+        return topicErrors;
+    }
+
+    /// Sets the function that computes the series of each scrape that are not meters. It runs on
+    /// the scraping threads, and may block for a few seconds.
+    public void setSeriesSource(Function<ScrapeRequest, ScrapeSeries> source) {
+        seriesSource = source;
+    }
+
     /// Returns all metrics in the Prometheus text format.
     public String scrape() {
+        return scrape(ScrapeRequest.ALL);
+    }
+
+    /// Returns the metrics for one scraper in the Prometheus text format.
+    public String scrape(ScrapeRequest request) {
+        var additional = seriesSource.apply(request).snapshots();
         scrapeTasks.forEach(Runnable::run);
-        return registry.scrape();
+        return ScopedValue.where(ADDITIONAL_SERIES, additional).call(registry::scrape);
     }
 
     /// Returns the total size of the produce requests received from clients, in bytes.
@@ -276,6 +303,11 @@ public final class NodeMetrics implements RequestMeters, ReplicationLinkMeters, 
                                         .tag("reason", reason)
                                         .register(registry))
                 .increment();
+    }
+
+    @Override
+    public void topicFailed(UUID topicId, String api, String reason) {
+        topicErrors.increment(topicId, new TopicErrorCounts.Kind(api, reason));
     }
 
     @Override

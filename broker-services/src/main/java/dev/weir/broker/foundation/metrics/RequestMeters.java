@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.foundation.metrics;
 
+import java.util.UUID;
+
 /// Records the metrics of client requests: produced and fetched data, errors and open streams.
 /// Thread-safe; never blocks.
 public interface RequestMeters {
@@ -40,6 +42,11 @@ public interface RequestMeters {
     /// @param api `produce`, `fetch`, `group`, `metadata` or `admin`
     /// @param reason the name of the error reason
     default void rejected(String api, String reason) {}
+
+    /// Counts a failed write or fetch for its topic. The caller may also count it as [#rejected].
+    ///
+    /// @param api `produce` or `fetch`
+    default void topicFailed(UUID topicId, String api, String reason) {}
 
     /// Counts a request or response that exceeded a client quota.
     ///

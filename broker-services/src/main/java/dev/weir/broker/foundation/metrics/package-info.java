@@ -4,8 +4,9 @@
 /// [dev.weir.broker.foundation.metrics.NodeMetric] lists the metrics, and
 /// [dev.weir.broker.foundation.metrics.NodeMetrics] owns the registry.
 ///
-/// This is the only package of the module that depends on Micrometer. No metric is per partition,
-/// topic or client, so the number of series does not grow with use.
+/// This is the only package of the module that depends on Micrometer. No registered meter is per
+/// partition, topic, group or client. Such series are computed for each scrape, within the limit of
+/// [dev.weir.broker.foundation.metrics.ScrapeSeries].
 @NullMarked
 package dev.weir.broker.foundation.metrics;
 

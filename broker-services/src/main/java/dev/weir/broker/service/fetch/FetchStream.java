@@ -385,8 +385,14 @@ public final class FetchStream implements OpenStreamRegistry.Stream {
         meters.fetchForwarded(sizeBytes);
     }
 
+    /// Ends a subscription whose partition cannot be read, and sends the error.
+    void fail(FetchSubscription subscription, ApiError error) {
+        service.resources.countFailedFetch(caller, subscription.partition().topicId(), error);
+        reject(subscription.id(), error);
+    }
+
     /// Ends the subscription with this id, if there is one, and sends the error.
-    void reject(int id, ApiError error) {
+    private void reject(int id, ApiError error) {
         subscriptions.end(id);
         meters.rejected("fetch", error.reason().name());
         responder.sendError(id, error);

@@ -197,7 +197,7 @@ final class FetchSubscription implements Route.Listener, UpstreamFetchStream.Rea
 
     @Override
     public void onFailed(ApiError error) {
-        stream.reject(id, error);
+        stream.fail(this, error);
     }
 
     private void onFound(Route.Attempt source, ListOffsetsOutcome outcome) {

@@ -38,6 +38,7 @@ class IgnoredSettingsTest {
             stream.subscriptions.max tls.dir transaction.max.timeout.ms
             schema.registry.url transactional.id.expiration.ms worker.threads
             proxy.protocol.trusted.addresses raise.cluster.retention remote.storage.file.enable
+            metrics.max.series
             """;
 
     @Test

@@ -74,12 +74,35 @@ class MetricsDocTest {
                             .collect(Collectors.toCollection(TreeSet::new));
             // CertificateReloadTest checks these, which need tls.dir.
             listed.removeIf(metric -> metric.startsWith("weir_tls_"));
+            // ResourceMetricsTest checks these, which need topics and groups.
+            Arrays.stream(ResourceMetric.values())
+                    .map(ResourceMetric::prometheusName)
+                    .forEach(served::remove);
             assertThat(served).isEqualTo(listed);
             assertThat(text)
                     .contains("jvm_memory_used_bytes")
                     .contains("reason=\"UNKNOWN_TOPIC_OR_PARTITION\"");
             assertThat(get(http, address, "/health").statusCode()).isEqualTo(200);
             assertThat(get(http, address, "/other").statusCode()).isEqualTo(404);
+        }
+    }
+
+    /// A Prometheus that scrapes the real exporter must not get its series twice.
+    @Test
+    void kafkaExporterSeriesNeedAParameter(@TempDir Path directory) throws Exception {
+        var address = "127.0.0.1:" + FreePorts.next();
+        try (var cluster =
+                        TestCluster.builder(directory)
+                                .settings(Map.of("metrics.address", address))
+                                .start();
+                var http = HttpClient.newHttpClient()) {
+            cluster.createTopic("orders", 2);
+
+            assertThat(awaitMetric(http, address, ResourceMetric.TOPIC_LOCAL_SIZE))
+                    .doesNotContain("\nkafka_");
+            assertThat(get(http, address, "/metrics?other=1&include=kafka-exporter").body())
+                    .contains("\nkafka_topic_partitions{topic=\"orders\"} 2.0\n");
+            assertThat(get(http, address, "/metrics?include=kafka").statusCode()).isEqualTo(400);
         }
     }
 
@@ -109,7 +132,7 @@ class MetricsDocTest {
     }
 
     /// Returns the first scrape that has `metric`.
-    private static String awaitMetric(HttpClient http, String address, NodeMetric metric)
+    private static String awaitMetric(HttpClient http, String address, MetricDefinition metric)
             throws Exception {
         return await("the metric " + metric.prometheusName())
                 .pollInterval(Duration.ofMillis(100))

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.foundation.limits.request;
 
+import dev.weir.broker.foundation.error.ApiError;
 import dev.weir.broker.foundation.limits.ApiLimits;
 import dev.weir.broker.foundation.limits.memory.ListenerMemoryBudgets;
 import dev.weir.broker.foundation.limits.quota.QuotaEnforcer;
 import dev.weir.broker.foundation.metrics.ForwardedRequestMeters;
 import dev.weir.broker.foundation.metrics.RequestMeters;
 import dev.weir.broker.foundation.security.RequestContext;
+
+import java.util.UUID;
 
 /// Selects the limits, memory budgets and metrics that apply to a request, depending on whether it
 /// comes from a client or from another node ([RequestContext.Source]).
@@ -60,5 +63,13 @@ public final class RequestResources {
 
     public RequestMeters meters(RequestContext caller) {
         return caller.source() == RequestContext.Source.CLIENT ? clientMeters : forwardedMeters;
+    }
+
+    /// Counts a failed fetch for its topic, also if this node fetches on behalf of a client's
+    /// `Consume` stream.
+    public void countFailedFetch(RequestContext caller, UUID topicId, ApiError error) {
+        if (!caller.isForwarded()) {
+            clientMeters.topicFailed(topicId, "fetch", error.reason().name());
+        }
     }
 }

@@ -8,6 +8,7 @@ import dev.weir.broker.foundation.metadata.MetadataSource;
 import dev.weir.broker.foundation.net.PeerClient;
 import dev.weir.broker.foundation.security.RequestContext;
 import dev.weir.broker.operations.diagnostics.status.core.ClusterStatus;
+import dev.weir.broker.operations.diagnostics.status.core.EarlierTimeLags;
 import dev.weir.broker.operations.diagnostics.status.core.GroupLag;
 import dev.weir.broker.operations.diagnostics.status.core.GroupLag.RecordPosition;
 import dev.weir.broker.operations.diagnostics.status.core.GroupReportLimit;
@@ -22,8 +23,6 @@ import dev.weir.time.Scheduler;
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -72,12 +71,17 @@ public final class ClusterStatusCollector {
     private record Membership(
             OptionalInt leaderId, boolean isController, List<UUID> incarnations) {}
 
+    private final UnreadTimestampCache timestamps =
+            new UnreadTimestampCache(this::lookUpTimestamps, ClusterStatus.MAX_POSITIONS);
     private final LocalNodeReporter localReporter;
     private final PeerClient peers;
     private final MetadataSource metadata;
     private final OffsetLookupService bounds;
     private final UnreportedDiscards discards;
     private final Scheduler timers;
+
+    /// The collector that reads logs and keeps the history for this one; see [#withoutReads].
+    private final @Nullable ClusterStatusCollector measuring;
 
     @GuardedBy("this")
     private @Nullable CompletableFuture<ClusterStatus> inFlight;
@@ -89,7 +93,7 @@ public final class ClusterStatusCollector {
     private @Nullable Membership collectedMembership;
 
     @GuardedBy("this")
-    private Map<RecordPosition, Long> timestamps = Map.of();
+    private boolean hasAllGroups;
 
     @GuardedBy("this")
     private Map<String, LagTrend> trends = Map.of();
@@ -113,12 +117,38 @@ public final class ClusterStatusCollector {
             OffsetLookupService bounds,
             UnreportedDiscards discards,
             Scheduler timers) {
+        this(localReporter, peers, metadata, bounds, discards, timers, null);
+    }
+
+    private ClusterStatusCollector(
+            LocalNodeReporter localReporter,
+            PeerClient peers,
+            MetadataSource metadata,
+            OffsetLookupService bounds,
+            UnreportedDiscards discards,
+            Scheduler timers,
+            @Nullable ClusterStatusCollector measuring) {
+        this.measuring = measuring;
         this.localReporter = localReporter;
         this.peers = peers;
         this.metadata = metadata;
         this.bounds = bounds;
         this.discards = discards;
         this.timers = timers;
+    }
+
+    /// Returns a collector for scrapes, which reads no log however often it is called. Where a
+    /// group has advanced, it reports the time lag of this collector's last collection, which is
+    /// usually at most 30 seconds old.
+    public ClusterStatusCollector withoutReads() {
+        return new ClusterStatusCollector(
+                localReporter, peers, metadata, bounds, discards, timers, this);
+    }
+
+    /// Returns a status of the last minute that has all groups, or else the [#current] one. Without
+    /// any time lags, a cluster would look healthy.
+    private synchronized CompletableFuture<ClusterStatus> lastMeasurement() {
+        return hasAllGroups ? notOlderThan(2 * BACKGROUND_INTERVAL_MS) : current();
     }
 
     LocalNodeReporter local() {
@@ -167,7 +197,7 @@ public final class ClusterStatusCollector {
     private synchronized CompletableFuture<ClusterStatus> notOlderThan(long ageMs) {
         long nowMs = Clock.SYSTEM.monotonicMs();
         lastRequestedMs = nowMs;
-        if (!isBackgroundActive) {
+        if (!isBackgroundActive && measuring == null) {
             isBackgroundActive = true;
             var _ = timers.schedule(BACKGROUND_INTERVAL_MS, this::collectInBackground);
         }
@@ -178,7 +208,7 @@ public final class ClusterStatusCollector {
 
     /// Returns the lag trends of all groups, by name.
     public synchronized Map<String, LagTrend> trends() {
-        return trends;
+        return measuring == null ? trends : measuring.trends();
     }
 
     private synchronized void collectInBackground() {
@@ -200,7 +230,7 @@ public final class ClusterStatusCollector {
         var reports = reports();
         inFlight = started;
         var _ =
-                reports.thenCompose(this::withTimestamps)
+                withTimeLags(reports)
                         .whenComplete(
                                 (clusterStatus, failure) -> {
                                     synchronized (this) {
@@ -212,7 +242,7 @@ public final class ClusterStatusCollector {
                                     }
                                     if (failure == null) {
                                         started.complete(clusterStatus);
-                                        openMissingLogs(clusterStatus);
+                                        afterCollection(clusterStatus);
                                     } else {
                                         started.completeExceptionally(failure);
                                     }
@@ -255,19 +285,22 @@ public final class ClusterStatusCollector {
                 : report;
     }
 
+    private CompletableFuture<ClusterStatus> withTimeLags(
+            CompletableFuture<List<NodeReport>> reports) {
+        return measuring == null
+                ? reports.thenCompose(this::withTimestamps)
+                : reports.thenCombine(measuring.lastMeasurement(), measuring::withKnownTimeLags);
+    }
+
+    private ClusterStatus withKnownTimeLags(List<NodeReport> reports, ClusterStatus measured) {
+        var status = ClusterStatus.of(reports, timestamps.known(), System.currentTimeMillis());
+        return EarlierTimeLags.addTo(status, measured);
+    }
+
     private CompletableFuture<ClusterStatus> withTimestamps(List<NodeReport> reports) {
-        return lookUpTimestamps(ClusterStatus.firstUnread(reports))
-                .thenApply(
-                        known -> {
-                            var lasting = new HashMap<>(known);
-                            // The next write can add an unread record.
-                            lasting.values()
-                                    .removeIf(timeMs -> timeMs == GroupLag.NO_UNREAD_RECORD);
-                            synchronized (this) {
-                                timestamps = lasting;
-                            }
-                            return ClusterStatus.of(reports, known, System.currentTimeMillis());
-                        });
+        return timestamps
+                .refresh(ClusterStatus.firstUnread(reports))
+                .thenApply(known -> ClusterStatus.of(reports, known, System.currentTimeMillis()));
     }
 
     /// Returns the partitions that are known to have only transaction markers and aborted records
@@ -280,7 +313,8 @@ public final class ClusterStatusCollector {
                         .limit(ClusterStatus.MAX_POSITIONS)
                         .map(each -> new RecordPosition(each.getKey(), each.getValue()))
                         .toList();
-        return lookUpTimestamps(positions)
+        return timestamps
+                .find(positions)
                 .thenApply(
                         known ->
                                 known.entrySet().stream()
@@ -293,20 +327,11 @@ public final class ClusterStatusCollector {
     }
 
     private CompletableFuture<Map<RecordPosition, Long>> lookUpTimestamps(
-            Collection<RecordPosition> needed) {
+            List<RecordPosition> needed) {
         var known = new ConcurrentHashMap<RecordPosition, Long>();
         var missing = new TreeMap<Integer, List<RecordPosition>>();
-        Map<RecordPosition, Long> before;
-        synchronized (this) {
-            before = timestamps;
-        }
         var image = metadata.image();
         for (var position : needed) {
-            var time = before.get(position);
-            if (time != null) {
-                known.put(position, time);
-                continue;
-            }
             image.topics()
                     .partition(position.partition())
                     .flatMap(state -> state.leader().stream().boxed().findFirst())
@@ -341,6 +366,15 @@ public final class ClusterStatusCollector {
 
     @GuardedBy("this")
     private void store(ClusterStatus clusterStatus) {
+        if (measuring == null) {
+            updateHistory(clusterStatus);
+        }
+        latest = clusterStatus;
+        collectedAtMs = Clock.SYSTEM.monotonicMs();
+    }
+
+    @GuardedBy("this")
+    private void updateHistory(ClusterStatus clusterStatus) {
         var coverage = GroupCoverage.of(clusterStatus, metadata.image());
         // A report is not atomic, so one collection during a coordinator change can miss a group.
         var justSeen = latest.groups();
@@ -350,8 +384,23 @@ public final class ClusterStatusCollector {
                         clusterStatus,
                         name -> justSeen.containsKey(name) || !coverage.covers(name),
                         TRENDS_BYTES);
-        latest = clusterStatus;
-        collectedAtMs = Clock.SYSTEM.monotonicMs();
+        hasAllGroups = coverage.isComplete();
+    }
+
+    private void afterCollection(ClusterStatus clusterStatus) {
+        if (measuring == null) {
+            openMissingLogs(clusterStatus);
+        } else {
+            // The heap has room for only one status that is kept.
+            var _ = timers.schedule(MAX_AGE_MS, this::discardIfExpired);
+        }
+    }
+
+    private synchronized void discardIfExpired() {
+        if (Clock.SYSTEM.monotonicMs() - collectedAtMs >= MAX_AGE_MS) {
+            latest = ClusterStatus.NONE;
+            collectedMembership = null;
+        }
     }
 
     /// Makes the leaders open idle logs in which groups have committed offsets, so that the next

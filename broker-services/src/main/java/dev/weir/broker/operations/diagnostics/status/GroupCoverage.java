@@ -17,9 +17,9 @@ import java.util.stream.Collectors;
 ///
 /// @param partitionCount the number of partitions of the offsets topic; 0 before it is created
 /// @param reported the partitions whose groups are all in the status
-record GroupCoverage(int partitionCount, Set<Integer> reported) {
+public record GroupCoverage(int partitionCount, Set<Integer> reported) {
 
-    static GroupCoverage of(ClusterStatus status, ClusterImage image) {
+    public static GroupCoverage of(ClusterStatus status, ClusterImage image) {
         var topic = image.topics().topic(TopicNameValidator.CONSUMER_OFFSETS_TOPIC).orElse(null);
         if (topic == null) {
             return new GroupCoverage(0, Set.of());
@@ -35,7 +35,7 @@ record GroupCoverage(int partitionCount, Set<Integer> reported) {
     }
 
     /// Returns whether the status has all groups of the cluster.
-    boolean isComplete() {
+    public boolean isComplete() {
         return reported.size() >= partitionCount;
     }
 

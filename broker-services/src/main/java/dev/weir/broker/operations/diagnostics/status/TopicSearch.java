@@ -151,7 +151,8 @@ public final class TopicSearch {
                         && nowMs - row.lastWriteMs.value() > IDLE_MS);
     }
 
-    private static Row row(TopicImage topic, ClusterStatus clusterStatus, GroupCoverage coverage) {
+    /// Returns the totals of one topic.
+    public static Row row(TopicImage topic, ClusterStatus clusterStatus, GroupCoverage coverage) {
         int leaderless = 0;
         int notInSync = 0;
         int reassigning = 0;

@@ -44,7 +44,7 @@ public final class TlsPeer {
         }
     }
 
-    SSLContext context() {
+    public SSLContext context() {
         return context;
     }
 

@@ -37,8 +37,8 @@ public record ClusterStatus(
     public static final ClusterStatus NONE =
             new ClusterStatus(0, new TreeMap<>(), Map.of(), new TreeMap<>(), Map.of());
 
-    /// The maximum number of record timestamps that one collection looks up. Groups beyond the
-    /// limit have a lag in records but no time lag.
+    /// The maximum number of record timestamps that one collection looks up. The others remain
+    /// unknown until a later collection.
     public static final int MAX_POSITIONS = 2_000;
 
     /// Merges the reports.
@@ -64,8 +64,6 @@ public record ClusterStatus(
 
     /// Returns the positions of all groups' first unconsumed records, whose timestamps determine
     /// the time lag.
-    ///
-    /// @return at most [#MAX_POSITIONS] positions
     public static Set<RecordPosition> firstUnread(Collection<NodeReport> reports) {
         var partitions = partitions(reports);
         var positions = new LinkedHashSet<RecordPosition>();
@@ -73,7 +71,6 @@ public record ClusterStatus(
                 .flatMap(report -> report.groups().stream())
                 .sorted(Comparator.comparing(group -> group.summary().group()))
                 .flatMap(group -> GroupLag.firstUnread(group, partitions).stream())
-                .limit(MAX_POSITIONS)
                 .forEach(positions::add);
         return positions;
     }
