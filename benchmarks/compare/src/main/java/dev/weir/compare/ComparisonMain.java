@@ -28,6 +28,7 @@ import picocli.CommandLine.Command;
             TransactionScenario.class,
             QueueScenario.class,
             ValidationScenario.class,
+            ScrapeScenario.class,
             SchemaLookupScenario.class,
             TieredReplayScenario.class,
             TieredReplaceScenario.class,

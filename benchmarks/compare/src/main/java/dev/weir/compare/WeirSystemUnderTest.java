@@ -9,12 +9,14 @@ import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Properties;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -237,6 +239,19 @@ final class WeirSystemUnderTest implements SystemUnderTest {
         process.destroyForcibly();
         WaitUtils.until("node " + node + " exited", () -> !process.isAlive());
         return () -> startServer(node);
+    }
+
+    /// Returns the `metrics.address` of each node.
+    List<String> metricsAddresses() throws IOException {
+        var addresses = new ArrayList<String>();
+        for (var file : configs.values()) {
+            var config = new Properties();
+            try (var reader = Files.newBufferedReader(file)) {
+                config.load(reader);
+            }
+            addresses.add(config.getProperty("metrics.address"));
+        }
+        return addresses;
     }
 
     Path dataDirectory(int node) {
