@@ -115,7 +115,7 @@ abstract class AbstractPlanCommand extends ClientCommand {
 
     private static <T> T await(Future<T> result) throws IOException {
         try {
-            return Uninterruptibles.getUninterruptibly(result);
+            return Objects.requireNonNull(Uninterruptibles.getUninterruptibly(result));
         } catch (ExecutionException e) {
             var cause = Objects.requireNonNull(e.getCause());
             Throwables.throwIfInstanceOf(cause, IOException.class);

@@ -106,7 +106,7 @@ final class ClusterReader {
         requireSettings(
                 state,
                 files.cluster().isPresent(),
-                files.topics()::containsKey,
+                files.topics().keySet()::contains,
                 files.groups().keySet());
         return state;
     }

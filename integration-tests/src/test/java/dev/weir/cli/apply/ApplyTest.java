@@ -211,6 +211,15 @@ class ApplyTest {
     }
 
     @Test
+    void settingsThatADenialHidesOnAnOpenClusterAreNotTakenForAbsent() {
+        files.weir(
+                "topic create a --config retention.ms=1d",
+                "acl deny * --operation describe-configs --topic a");
+
+        assertThat(files.declare("topics: {a: }").failing("diff")).contains("DESCRIBE_CONFIGS");
+    }
+
+    @Test
     void settingsThatDeleteRecordsOrOffsetsNeedConfirmation() {
         files.weir("topic create orders --partitions 1 --config retention.ms=-1");
         produceOldRecord("orders");
