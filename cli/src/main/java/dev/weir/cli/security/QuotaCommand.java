@@ -78,15 +78,15 @@ public final class QuotaCommand extends Subcommand.Group {
 
         @Option(
                 names = "--producer-byte-rate",
-                paramLabel = "SIZE",
-                converter = UnitConverters.LongBytes.class,
+                paramLabel = "RATE",
+                converter = UnitConverters.Rate.class,
                 description = "The bytes per second that may be produced on each node.")
         private @Nullable Long producerRate;
 
         @Option(
                 names = "--consumer-byte-rate",
-                paramLabel = "SIZE",
-                converter = UnitConverters.LongBytes.class,
+                paramLabel = "RATE",
+                converter = UnitConverters.Rate.class,
                 description = "The bytes per second that may be fetched from each node.")
         private @Nullable Long consumerRate;
 
@@ -105,8 +105,9 @@ public final class QuotaCommand extends Subcommand.Group {
         @Option(
                 names = "--connection-creation-rate",
                 paramLabel = "N",
+                converter = UnitConverters.Count.class,
                 description = "The connections per second that an IP address may open to a node.")
-        private @Nullable Long connectionRate;
+        private @Nullable Integer connectionRate;
 
         @Override
         void run(SecurityAdmin security) {

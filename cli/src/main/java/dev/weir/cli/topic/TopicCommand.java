@@ -7,6 +7,7 @@ import dev.weir.api.v1.AlterTopicResponse;
 import dev.weir.api.v1.PartitionDescription;
 import dev.weir.api.v1.ReplicaUsage;
 import dev.weir.api.v1.TopicDescription;
+import dev.weir.cli.argument.UnitConverters;
 import dev.weir.cli.cluster.reassignment.ReassignmentRunner;
 import dev.weir.cli.cluster.reassignment.WaitOptions;
 import dev.weir.cli.command.ClientCommand;
@@ -93,6 +94,7 @@ public final class TopicCommand extends Subcommand.Group {
         @Option(
                 names = "--partitions",
                 paramLabel = "N",
+                converter = UnitConverters.Count.class,
                 description = "The number of partitions. Default: the node's num.partitions.")
         private @Nullable Integer partitions;
 
@@ -301,6 +303,7 @@ public final class TopicCommand extends Subcommand.Group {
         @Option(
                 names = "--partitions",
                 paramLabel = "N",
+                converter = UnitConverters.Count.class,
                 description =
                         "The new total number of partitions. It cannot be reduced, and keys map to"
                                 + " other partitions afterwards. On a terminal, the command asks"
@@ -376,7 +379,11 @@ public final class TopicCommand extends Subcommand.Group {
                             mode -> client.admin().alterTopic(topic, change, mode),
                             AlterTopicResponse::getDeletionPlan,
                             preview -> irreversibleEffects(change, preview))
-                    .run()
+                    .run(
+                            preview ->
+                                    mode ->
+                                            client.admin()
+                                                    .alterTopic(preview.getTopic(), change, mode))
                     .ifPresent(this::report);
         }
 

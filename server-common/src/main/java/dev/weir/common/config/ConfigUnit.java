@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.common.config;
 
+import static java.util.Objects.requireNonNullElse;
+
+import java.math.BigDecimal;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -12,7 +15,8 @@ import java.util.regex.Pattern;
 /// Suffixes are case-sensitive and follow a whole number directly. Suffixes that have more than one
 /// common meaning (`M`, `GB`, `y`) are rejected. Rates are an exception: they accept `kB` (or
 /// `KB`), `MB` and `GB`, which are powers of 1000 as is usual for transfer rates, and the word
-/// `unlimited`. Thread-safe.
+/// `unlimited`. A rate can also be written as it is displayed, such as `1.5 MB/s`, and is rounded
+/// down to whole bytes. The console's `parseRate` applies the same rules. Thread-safe.
 public enum ConfigUnit {
     MILLISECONDS,
     SECONDS,
@@ -42,6 +46,7 @@ public enum ConfigUnit {
     /// Largest first; factors are in bytes per second.
     private static final List<Suffix> RATES =
             List.of(
+                    new Suffix("TiB", 1L << 40),
                     new Suffix("GiB", 1L << 30),
                     new Suffix("GB", 1_000_000_000),
                     new Suffix("MiB", 1L << 20),
@@ -56,6 +61,12 @@ public enum ConfigUnit {
 
     private static final Pattern PLAIN = Pattern.compile("[-+]?\\d+");
     private static final Pattern WITH_SUFFIX = Pattern.compile("(\\d+)([A-Za-z]+)");
+
+    /// Commas must separate thousands, so that the decimal number `1,5` is not read as 15.
+    private static final Pattern RATE =
+            Pattern.compile(
+                    "(?=\\.?\\d)(?<whole>\\d{1,30}|[1-9]\\d{0,2}(?:,\\d{3}){1,9})?"
+                            + "(?<fraction>\\.\\d{1,30})?(?: ?(?<suffix>[A-Za-z]+)(?:/s)?)?");
 
     /// Returns the unit that the name of a configuration key ends in, or empty if it has none.
     public static Optional<ConfigUnit> ofKey(String name) {
@@ -117,11 +128,35 @@ public enum ConfigUnit {
             return Long.MAX_VALUE;
         }
         try {
-            return PLAIN.matcher(text).matches() ? Long.parseLong(text) : parseWithSuffix(text);
+            if (PLAIN.matcher(text).matches()) {
+                return Long.parseLong(text);
+            }
+            return this == BYTES_PER_SECOND ? parseRate(text) : parseWithSuffix(text);
         } catch (NumberFormatException | ArithmeticException e) {
             throw new IllegalArgumentException(
                     "it is too large for a 64-bit number of " + label(), e);
         }
+    }
+
+    private static long parseRate(String text) {
+        var parts = RATE.matcher(text);
+        if (parts.matches()) {
+            var unit = requireNonNullElse(parts.group("suffix"), "B");
+            var whole = requireNonNullElse(parts.group("whole"), "0").replace(",", "");
+            var fraction = requireNonNullElse(parts.group("fraction"), "");
+            for (var suffix : RATES) {
+                // A fraction of a byte is probably meant in another unit.
+                if (suffix.text().equals(unit) && (fraction.isEmpty() || suffix.factor() > 1)) {
+                    return new BigDecimal(whole + fraction)
+                            .multiply(BigDecimal.valueOf(suffix.factor()))
+                            .toBigInteger()
+                            .longValueExact();
+                }
+            }
+        }
+        throw new IllegalArgumentException(
+                "it is not a whole number of bytes per second, or a number followed by kB, MB, GB,"
+                        + " KiB, MiB or GiB");
     }
 
     private long parseWithSuffix(String text) {
@@ -137,11 +172,9 @@ public enum ConfigUnit {
                 "it is not a whole number of %s, or a whole number followed by %s"
                         .formatted(
                                 label(),
-                                switch (this) {
-                                    case BYTES -> "B, KiB, MiB, GiB or TiB";
-                                    case BYTES_PER_SECOND -> "B, kB, MB, GB, KiB, MiB or GiB";
-                                    case MILLISECONDS, SECONDS -> "ms, s, m (minutes), h or d";
-                                }));
+                                this == BYTES
+                                        ? "B, KiB, MiB, GiB or TiB"
+                                        : "ms, s, m (minutes), h or d"));
     }
 
     private long scale(long number, Suffix suffix) {
