@@ -1,7 +1,8 @@
 // The ACLs tab of the access page, and the dialogs that create and delete ACLs.
 import { html, useState } from "./preact.js";
 import { call } from "./api.js";
-import { Dialog, KEEP_OPEN, Status } from "./components.js";
+import { Status } from "./components.js";
+import { Dialog, succeeded } from "./dialog.js";
 import { commandOption, plural, shellQuote } from "./format.js";
 
 // The operations that requests can require, by resource type.
@@ -77,21 +78,23 @@ function targetText({ type, pattern }) {
 
 export function NewAcl({ onClose }) {
   const [form, setForm] = useState({
-      user: "",
-      isDeny: false,
-      type: "TOPIC",
-      name: "",
-      host: "",
-      operations: ["READ"],
-    }),
-    [warnings, setWarnings] = useState();
+    user: "",
+    isDeny: false,
+    type: "TOPIC",
+    name: "",
+    host: "",
+    operations: ["READ"],
+  });
   const change = values => setForm(previous => ({ ...previous, ...values }));
   const { isDeny, type } = form,
     user = form.user.trim().replace(/^User:/, ""),
     pattern = type === "CLUSTER" ? "" : form.name.trim(),
     operations = OPERATIONS[type].filter(each => form.operations.includes(each)),
     row = { principal: "User:" + (user || "NAME"), isDeny, type, pattern, host: form.host.trim() },
-    isReady = !!user && (type === "CLUSTER" || !!pattern) && operations.length > 0;
+    problem =
+      (!user && "Enter a user.") ||
+      (type !== "CLUSTER" && !pattern && "Enter the name of the resource.") ||
+      (!operations.length && "Choose an operation.");
   const create = async () => {
     const isPrefix = pattern.length > 1 && pattern.endsWith("*");
     const response = await call("SecurityService/CreateAcls", {
@@ -105,12 +108,8 @@ export function NewAcl({ onClose }) {
         resourceName: isPrefix ? pattern.slice(0, -1) : pattern,
       })),
     });
-    setWarnings(response.warnings);
-    if (response.warnings) return KEEP_OPEN;
+    return succeeded(`Created ${plural(operations.length, "ACL")}.`, response.warnings);
   };
-  if (warnings)
-    return html`<${Dialog} title=${`Created ${plural(operations.length, "ACL")}`} close="Close" onClose=${onClose}>
-      ${warnings.map(each => html`<p data-status="degraded" role="alert">${each}</p>`)}</>`;
   const field = (key, label, advice) =>
     html`<label>${label} <small>${advice}</small>
       <input name=${key} value=${form[key]} autocomplete="off" spellcheck="false"
@@ -118,7 +117,7 @@ export function NewAcl({ onClose }) {
   const toggle = (operation, isOn) =>
     change({ operations: isOn ? [...operations, operation] : operations.filter(each => each !== operation) });
   return html`
-    <${Dialog} title="New ACL" action=${`Create ${plural(operations.length, "ACL")}`} isReady=${isReady}
+    <${Dialog} title="New ACL" action=${`Create ${plural(operations.length, "ACL")}`} problem=${problem}
     command=${command(isDeny ? "deny" : "grant", { ...row, pattern: pattern || "NAME" }, operations)} run=${create}
     onClose=${onClose}>
     ${field("user", "User", "* for every authenticated user")}
@@ -139,7 +138,7 @@ export function NewAcl({ onClose }) {
     )}</div>
     ${field("host", "Host", "the client's IP address; empty for any")}
     ${
-      isReady &&
+      !problem &&
       html`<p>This ${isDeny ? "denies" : "allows"} ${whoText(row)}${" "}
         ${operations.join(", ")} on${" "}
         ${targetText(row)}.${isDeny ? " It takes precedence over every ACL that allows the same." : ""}</p>`
@@ -148,8 +147,11 @@ export function NewAcl({ onClose }) {
 }
 
 export function DeleteAcl({ row, onClose }) {
-  // Every field of the ACL is set, so as a filter it matches only itself.
-  const run = () => call("SecurityService/DeleteAcls", { filters: [row.acl] });
+  const run = async () => {
+    // Every field of the ACL is set, so as a filter it matches only itself.
+    const { deletedCount } = await call("SecurityService/DeleteAcls", { filters: [row.acl] });
+    return { notice: deletedCount ? "Deleted the ACL." : "The ACL had already been deleted." };
+  };
   return html`<${Dialog} title="Delete this ACL?" action="Delete ACL" isDestructive
     command=${command(row.isDeny ? "revoke --deny" : "revoke", row, [row.operation])} run=${run} onClose=${onClose}>
     <p>It <b>${row.isDeny ? "denies" : "allows"}</b> ${whoText(row)} <b>${row.operation}</b> on ${targetText(row)}.</p>

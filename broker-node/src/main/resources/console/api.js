@@ -4,7 +4,9 @@ import { nodeTime, observeNodeTime } from "./format.js";
 
 export class ApiError extends Error {
   constructor(error) {
-    super(error.message);
+    // The node's message names only the id, which users never see.
+    const isDeleted = error.reason === "UNKNOWN_TOPIC_ID";
+    super(isDeleted ? "The topic that this dialog showed has been deleted. Close the dialog." : error.message);
     this.reason = error.reason;
     this.code = error.code;
   }

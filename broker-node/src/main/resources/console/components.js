@@ -1,7 +1,7 @@
 // Routing helpers and the UI components that the pages share.
-import { createContext, html, useEffect, useRef, useState } from "./preact.js";
-import { isDenied } from "./api.js";
-import { count, timeOrDate, exactTime } from "./format.js";
+import { createContext, html, useEffect, useMemo, useRef, useState } from "./preact.js";
+import { checkSession, isDenied } from "./api.js";
+import { count, timeOrDate, exactTime, nodeTime } from "./format.js";
 import { isExact } from "./measurement.js";
 
 // Returns the URL of a page. All view state is in the fragment, so that links can be shared and the back button works.
@@ -21,6 +21,52 @@ export function setParams(values, addToHistory = false) {
   history[addToHistory ? "pushState" : "replaceState"](null, "", link(route.page, { ...route.values, ...values }));
   dispatchEvent(new Event("hashchange"));
 }
+
+// Returns a component that loads its module when it is first shown, so that a page waits only for the code it needs.
+export function lazy(importModule, exportName) {
+  let component;
+  return props => {
+    const [state, setState] = useState({});
+    useEffect(() => {
+      if (component) return;
+      importModule().then(
+        module => {
+          component = module[exportName];
+          setState({});
+        },
+        () => {
+          setState({ hasFailed: true });
+          checkSession();
+        },
+      );
+    }, []);
+    if (component) return html`<${component} ...${props}/>`;
+    // Browsers remember a failed import until the page is reloaded.
+    return (
+      state.hasFailed &&
+      html`<div class="panel empty stack" role="alert"><p>This view could not be loaded from the node.</p>
+        <button onClick=${() => location.reload()}>Reload</button></div>`
+    );
+  };
+}
+
+// Each guard is called before the console follows a change of the URL, and may undo that change.
+export const navigation = { guards: new Set() };
+
+const TYPING_PAUSE_MS = 300;
+
+// Returns `text` once the user has stopped typing, so that not every keystroke causes a call.
+export function useSettled(text) {
+  const [settled, setSettled] = useState(text);
+  useEffect(() => {
+    const timer = setTimeout(() => setSettled(text), TYPING_PAUSE_MS);
+    return () => clearTimeout(timer);
+  }, [text]);
+  return settled;
+}
+
+// Returns the node's time at which `text` was entered, so that a relative time such as "-10m" does not drift.
+export const useTimeOfInput = text => useMemo(() => nodeTime(), [text]);
 
 export const Status = ({ kind, children }) => html`<span data-status=${kind}>${children}</span>`;
 export const Time = ({ ms, as = timeOrDate }) =>
@@ -154,89 +200,6 @@ export const SortHeader = ({ order, currentOrder, isAscending, onSort, children,
   <th ...${rest} aria-sort=${order !== currentOrder ? undefined : isAscending ? "ascending" : "descending"}>
     <button onClick=${() => onSort(order, order === currentOrder ? !isAscending : false)}>${children}</button></th>`;
 
-const isOutcomeUnknown = error => ["UNREACHABLE", "DEADLINE_EXCEEDED"].includes(error?.code);
-
-const SCROLLED_COMMAND_CHARS = 400;
-const COLLAPSED_COMMAND_CHARS = 20000;
-
-// A shell command. A very long one is collapsed, because its layout would delay every keystroke in the dialog.
-function Command({ text }) {
-  const isScrolled = text.includes("\n") || text.length > SCROLLED_COMMAND_CHARS;
-  const code = html`<code class="cmd" tabindex=${isScrolled ? 0 : undefined}>${text}</code>`;
-  if (text.length <= COLLAPSED_COMMAND_CHARS) return code;
-  return html`<details><summary>Show the command</summary><div class="stack">${code}</div></details>
-    <div class="row"><${CopyButton} text=${() => text}>Copy the command</></div>`;
-}
-
-// Returned by a dialog's `run` to keep the dialog open, for example to show a result.
-export const KEEP_OPEN = Symbol("stays");
-
-// A modal dialog that calls `run` on submit and displays its error. With `focusCancel`, the initial focus is on the
-// close button. While `onStop` is set, work is in progress: a Stop button replaces the close button, and Escape stops
-// too. `denial` is why the user may not take the action, which is then disabled.
-export function Dialog({
-  title,
-  action,
-  isDestructive,
-  isReady = true,
-  focusCancel = isDestructive,
-  isDone,
-  denial,
-  command,
-  run,
-  onStop,
-  onClose,
-  close = "Cancel",
-  children,
-}) {
-  const dialogRef = useRef(),
-    [state, setState] = useState({});
-  useEffect(() => {
-    dialogRef.current.showModal();
-    if (focusCancel) dialogRef.current.querySelector(".push[type=button]").focus();
-  }, []);
-  const submit = async e => {
-    e.preventDefault();
-    if (!isReady || !!denial || state.isBusy) return;
-    setState({ isBusy: true });
-    try {
-      if ((await run()) === KEEP_OPEN) setState({});
-      else dialogRef.current?.close();
-    } catch (error) {
-      setState({ error });
-    }
-  };
-  const stop =
-    onStop &&
-    (e => {
-      e.preventDefault();
-      onStop();
-    });
-  // The browser reports a close later, when the page may already show another dialog.
-  const dismiss = () => {
-    dialogRef.current.close();
-    onClose?.();
-  };
-  const onClosed = e => e.target.isConnected && onClose?.();
-  return html`<dialog ref=${dialogRef} aria-label=${title} onClose=${onClosed} onCancel=${stop}
-      onClick=${e => e.stopPropagation()}>
-    <form class="stack" onSubmit=${submit} onInput=${() => state.error && setState({})}>
-    <h2>${title}</h2>
-    ${children}
-    ${denial && html`<p data-status="idle" role="alert">${capitalize(denial)}.</p>`}
-    ${state.error && html`<p data-status="broken" role="alert">${state.error.message}</p>`}
-    ${command && isOutcomeUnknown(state.error) && html`<p>The change may still have taken effect.</p>`}
-    ${command && html`<${Command} text=${command}/>`}
-    <div class="row">
-      <button type="button" class="push" onClick=${stop || dismiss}>${stop ? "Stop" : close}</button>
-      ${
-        action &&
-        html`<button class=${isDestructive ? "danger" : isDone ? "" : "primary"}
-          disabled=${!isReady || !!denial || state.isBusy}>${state.isBusy ? "…" : action}</button>`
-      }</div>
-  </form></dialog>`;
-}
-
 // A scrollable panel that is reachable by keyboard.
 export const Scroller = ({ label, children }) =>
   html`<div class="panel" tabindex="0" role="region" aria-label=${label}>${children}</div>`;
@@ -260,18 +223,15 @@ export function Pagination({ skip, max, shown, matches, isPartial, onSkip }) {
     <span>${shown > 0 && range}</span>${(matches > max || skip > 0) && buttons}</footer>`;
 }
 
-// Keeps rows in their previous order until `order` changes, so that a refresh does not move a row under the pointer.
+// Keeps rows in their previous order, so that a refresh does not move a row under the pointer. A new row or another
+// `order` restores the order of `rows`.
 export function useStableOrder(rows, name, order) {
-  const last = useRef({ order: undefined, names: [] });
+  const last = useRef({ positions: new Map() });
   if (!rows) return rows;
-  if (last.current.order !== order) last.current = { order, names: [] };
-  const positions = new Map(last.current.names.map((n, i) => [n, i]));
-  const stable = rows
-    .map((row, i) => [positions.get(row[name]) ?? 1e6 + i, row])
-    .sort((a, b) => a[0] - b[0])
-    .map(([, row]) => row);
-  last.current.names = stable.map(row => row[name]);
-  return stable;
+  if (last.current.order !== order || rows.some(row => !last.current.positions.has(row[name])))
+    last.current = { order, positions: new Map(rows.map((row, i) => [row[name], i])) };
+  const { positions } = last.current;
+  return rows.toSorted((a, b) => positions.get(a[name]) - positions.get(b[name]));
 }
 
 export async function copy(text) {

@@ -1,39 +1,12 @@
 // The console's entry point: routing, navigation, keyboard shortcuts and preferences.
 import { html, render, useEffect, useState } from "./preact.js";
 import { checkSession, isDenied, live, session, signOut, useCall, useLive } from "./api.js";
-import { currentRoute, HasController, link, StaleNotice, Time } from "./components.js";
+import { currentRoute, HasController, lazy, link, navigation, StaleNotice, Time } from "./components.js";
 import { exactTime, nodeTime, plural, zone } from "./format.js";
 import { GoToDialog, ShortcutsDialog } from "./find.js";
+import { Notice } from "./notice.js";
 import { Overview } from "./overview.js";
 import { PagePermissions } from "./permissions.js";
-
-// Returns a component that loads its module when it is first shown, so that no page waits for the code of the others.
-function lazy(importModule, exportName) {
-  let component;
-  return props => {
-    const [state, setState] = useState({});
-    useEffect(() => {
-      if (component) return;
-      importModule().then(
-        module => {
-          component = module[exportName];
-          setState({});
-        },
-        () => {
-          setState({ hasFailed: true });
-          checkSession();
-        },
-      );
-    }, []);
-    if (component) return html`<${component} ...${props}/>`;
-    // Browsers remember a failed import until the page is reloaded.
-    return (
-      state.hasFailed &&
-      html`<div class="panel empty stack" role="alert"><p>This page could not be loaded from the node.</p>
-        <button onClick=${() => location.reload()}>Reload</button></div>`
-    );
-  };
-}
 
 // The pages by route. `key` is the shortcut after "g", and `subject` is the kind of finding that the menu badge counts.
 // A page without an icon has no menu entry and highlights its `parent` instead.
@@ -231,7 +204,10 @@ function Console() {
     [, rerender] = useState(0);
   const health = useCall("ExplainService/ExplainCluster");
   useEffect(() => {
-    const onHashChange = () => setRoute(currentRoute());
+    const onHashChange = () => {
+      navigation.guards.forEach(guard => guard());
+      setRoute(currentRoute());
+    };
     addEventListener("hashchange", onHashChange);
     return () => removeEventListener("hashchange", onHashChange);
   }, []);
@@ -280,6 +256,7 @@ function Console() {
         </>
       </>
     </main>
+    <${Notice} route=${route}/>
     ${
       dialog === "keys" &&
       html`<${ShortcutsDialog} shortcuts=${shortcuts(open)} isOn=${store("keys") !== "off"}

@@ -1,13 +1,24 @@
-// A share group's dead letters: the panel on the group's page, and the dialog that sends them back.
-import { html, useEffect, useRef, useState } from "./preact.js";
-import { call, isSubjectToAcls, useCall } from "./api.js";
-import { Dialog, KEEP_OPEN, link } from "./components.js";
-import { commandLine, plural } from "./format.js";
-import { bounded, measurementText } from "./measurement.js";
-import { Unavailable, useOffsets } from "./offsets.js";
+// A share group's dead letters: the panel on the group's page, and the dialogs that send them back and choose their topic.
+import { html, useState } from "./preact.js";
+import { call, isDenied, isSubjectToAcls, useCall } from "./api.js";
+import { link, Status, useSettled } from "./components.js";
+import { Dialog } from "./dialog.js";
+import { commandLine, plural, shellQuote } from "./format.js";
+import { bounded, isExact, lowerBound, measurementText } from "./measurement.js";
 import { ActionButton, useDenial } from "./permissions.js";
+import { expectedConfig, useShown } from "./shown.js";
+
+const TOPIC_KEY = "errors.deadletterqueue.topic.name";
+const ENABLE_KEY = "errors.deadletterqueue.group.enable";
+
+// Counting reads the dead-letter topic.
+const COUNT_METHOD = "ShareGroupService/CountDeadLetters";
+const COUNT_INTERVAL_MS = 30000;
 
 const records = n => plural(n, "record");
+const letters = n => plural(n, "dead letter");
+const isMissing = error => error?.reason === "UNKNOWN_TOPIC_OR_PARTITION";
+const useTopic = name => useCall(name && "MetadataService/DescribeTopic", { topic: { name } }, 0);
 
 // The link has a filter, because several groups can use one dead-letter topic.
 function deadLettersLink(group, topic) {
@@ -15,112 +26,182 @@ function deadLettersLink(group, topic) {
   return link("topic", { name: topic, tab: "records", mode: "expression", q });
 }
 
-function DeadLetterSummary({ described: { deadLetterTopic: topic, partitions = [], hasHiddenTopics } }) {
+function TopicLink({ topic, exists }) {
+  if (!topic)
+    return isSubjectToAcls() ? "none that you may describe" : "none, so records that are given up are discarded";
+  if (!exists) return html`<${Status} kind="broken">${topic} does not exist</>`;
+  return html`<a href=${link("topic", { name: topic })}>${topic}</a>`;
+}
+
+function DeadLetterSummary({ described: { deadLetterTopic, partitions = [], hasHiddenTopics }, exists, remaining }) {
   const sum = field => partitions.reduce((n, each) => n + Number(each[field] ?? 0), 0);
-  const total = field => measurementText(bounded(sum(field), !hasHiddenTopics), records);
-  const none = isSubjectToAcls() ? "none that you may describe" : "none, so records that are given up are discarded";
+  const total = field => `${measurementText(bounded(sum(field), !hasHiddenTopics), records)} since the last reset`;
   return html`<dl class="note">
-    <dt>Topic</dt><dd>${topic ? html`<a href=${link("topic", { name: topic })}>${topic}</a>` : none}</dd>
+    <dt>Topic</dt><dd><${TopicLink} topic=${deadLetterTopic} exists=${exists}/></dd>
+    ${exists && html`<dt>Not re-sent</dt><dd>${measurementText(remaining, records)}</dd>`}
     <dt>Copied</dt><dd>${total("totalDeadLettered")}</dd>
     <dt>Discarded</dt><dd>${total("totalDiscarded")}</dd>
   </dl>`;
 }
 
 // `described` is the response of DescribeShareGroup, or undefined while the group's state is unknown.
-export function DeadLetters({ name, described, onResent }) {
-  const [isResending, setResending] = useState(false);
+export function DeadLetters({ name, described, onChanged }) {
+  const [dialog, open] = useState();
   const topic = described?.deadLetterTopic;
+  const found = useTopic(topic);
+  const exists = !!topic && (found.isOld || !isMissing(found.error));
+  const counted = useCall(exists && COUNT_METHOD, { group: name }, COUNT_INTERVAL_MS);
+  const remaining = counted.current?.topic === topic ? counted.current?.remaining : undefined;
   const close = () => {
-    setResending(false);
-    onResent();
+    open();
+    onChanged();
+    counted.refresh();
   };
   const unknown = html`<p class="note" data-status="unknown">Unknown until the coordinator responds.</p>`;
   return html`<section class="panel" aria-label="Dead letters">
-      <header><h2>Dead letters</h2> <small>since the last reset</small></header>
-      ${described ? html`<${DeadLetterSummary} described=${described}/>` : unknown}
-      ${
-        (topic || !described) &&
-        html`<p class="note row">
-          ${topic && html`<a class="btn" href=${deadLettersLink(name, topic)}>View dead letters</a>`}
-          <${ActionButton} action="RESEND_DEAD_LETTERS" onClick=${() => setResending(true)}>Re-send…</></p>`
-      }
+      <header><h2>Dead letters</h2></header>
+      ${described ? html`<${DeadLetterSummary} described=${described} exists=${exists} remaining=${remaining}/>` : unknown}
+      <p class="note row">
+        ${exists && html`<a class="btn" href=${deadLettersLink(name, topic)}>View dead letters</a>`}
+        ${
+          (topic || !described) &&
+          html`<${ActionButton} action="RESEND_DEAD_LETTERS" onClick=${() => open("resend")}
+            problem=${topic && !exists && `The topic ${topic} does not exist.`}>Re-send…</>`
+        }
+        <button onClick=${() => open("topic")}>Set the topic…</button></p>
     </section>
-    ${isResending && html`<${ResendDeadLetters} name=${name} described=${described} onClose=${close}/>`}`;
+    ${dialog === "resend" && html`<${ResendDeadLetters} groups=${[name]} onClose=${close}/>`}
+    ${dialog === "topic" && html`<${ChangeDeadLetterTopic} group=${name} onClose=${close}/>`}`;
 }
 
-// Counts the offsets of the dead-letter topic that follow the group's stored positions.
-function RemainingRecords({ described: { deadLetterTopic: topic, resendOffsets = [] } }) {
-  const { current, error } = useCall("MetadataService/DescribeTopic", { topic: { name: topic } }, 0);
-  const { id, partitions = [] } = current?.topic ?? {};
-  const { rows, failures } = useOffsets(topic, [...partitions.keys()], { latest: true });
-  if (error) return html`<p data-status="unknown">The number of records is unknown: ${error.message}</p>`;
-  if (!rows) return html`<p class="muted">Looking up the offsets…</p>`;
-  const stored = new Map(
-    resendOffsets.filter(each => each.topicId === id).map(each => [each.partition ?? 0, BigInt(each.offset ?? 0)]),
-  );
-  const remaining = ({ partition, start, end }) => {
-    const offset = stored.get(partition);
-    return Number(end - (offset > start && offset <= end ? offset : start));
-  };
-  const total = rows.reduce((n, row) => n + remaining(row), 0);
-  const text = measurementText(bounded(total, !failures.length), records, "an unknown number of records");
-  return html`<p>${topic} has <b>${text}</b>${stored.size > 0 && " after the end of the last re-send"}.${" "}
-      Records of other groups count here, but are not sent.</p>
-    <${Unavailable} failures=${failures} effect="not counted"/>`;
-}
-
-// Repeats the call until it is done, fails, or `signal` is aborted. A pending call finishes, so that it is counted.
-async function resendAll(request, signal, report) {
-  const job = { resent: 0, skipped: 0 };
+// Repeats the call until it is done, fails, or is stopped. A pending call finishes, so that it is counted.
+async function resendAll(request, { signal, report }) {
+  const totals = { resent: 0, skipped: 0 };
   let step = {};
   try {
     while (!step.done && !signal.aborted) {
-      report({ ...job, isRunning: true });
-      step = await call("ShareGroupService/ResendDeadLetters", { ...request, endOffsets: step.endOffsets });
-      job.resent += Number(step.resent ?? 0);
-      job.skipped += Number(step.skipped ?? 0);
+      report(`Sent ${records(totals.resent)} so far.`);
+      step = await call("ShareGroupService/ResendDeadLetters", request);
+      totals.resent += Number(step.resent ?? 0);
+      totals.skipped += Number(step.skipped ?? 0);
     }
-    report({ ...job, isDone: step.done });
+    return { ...totals, isDone: step.done };
   } catch (error) {
-    report({ ...job, error });
+    return { ...totals, error };
   }
 }
 
 // A failed call may have sent records too, so the count is then a lower bound.
-function ResendOutcome({ resent, skipped, isRunning, isDone, error }) {
+function ResendOutcome({ resent, skipped, isDone, error, shown }) {
   const sent = measurementText(bounded(resent, !error), records, "an unknown number of records");
-  return html`<p role="status">Sent <b>${sent}</b>${isRunning ? " so far…" : "."}</p>
-    ${skipped > 0 && html`<p data-status="degraded">Skipped ${plural(skipped, "dead letter")} that cannot be sent.</p>`}
+  const others = lowerBound(shown) - resent - skipped;
+  return html`<p role="status">Sent <b>${sent}</b>.</p>
+    ${skipped > 0 && html`<p data-status="degraded">Skipped ${letters(skipped)} that cannot be sent.</p>`}
+    ${isDone && others > 0 && html`<p>Meanwhile, somebody else has re-sent or deleted ${letters(others)}.</p>`}
     ${error && html`<p data-status="broken" role="alert">${error.message}</p>`}
-    ${!isRunning && !isDone && html`<p>Stopped before the end. The next re-send continues with the rest.</p>`}`;
+    ${!isDone && html`<p>Stopped before the end. The next re-send continues with the rest.</p>`}`;
 }
 
-function ResendDeadLetters({ name, described, onClose }) {
-  const [job, setJob] = useState();
+// Sends the dead letters of one of `groups` that it has counted. `children` are further remarks.
+export function ResendDeadLetters({ groups: offered, onClose, children }) {
+  const [groups] = useShown(offered);
+  const [group, setGroup] = useState(groups[0]);
   const [skipInvalid, setSkipInvalid] = useState(false);
-  const controller = useRef(new AbortController()).current;
-  const topic = described?.deadLetterTopic;
-  const denial = useDenial("RESEND_DEAD_LETTERS", { group: name, topic });
-  // Leaving the page must stop the job too.
-  useEffect(() => () => controller.abort(), []);
-  const title = `Re-send the dead letters of ${name}`;
-  if (job) {
-    return html`<${Dialog} title=${title} close="Close" onClose=${onClose}
-      onStop=${job.isRunning ? () => controller.abort() : undefined}><${ResendOutcome} ...${job}/></>`;
-  }
-  const run = () => resendAll({ group: name, skipInvalid }, controller.signal, setJob).then(() => KEEP_OPEN);
-  const command = commandLine("weir queue resend", name, skipInvalid ? "--skip-invalid --yes" : "--yes");
-  return html`<${Dialog} title=${title} action="Re-send dead letters" focusCancel isReady=${!!topic} denial=${denial}
-      command=${command} run=${run} onClose=${onClose}>
-    <p>This appends all of the group's dead letters that have not been re-sent yet to their source partitions.</p>
+  const { current, error, isOld, refresh } = useCall(COUNT_METHOD, { group }, 0);
+  const { topic, topicId, endOffsets, remaining } = current ?? {};
+  const problem =
+    useDenial("RESEND_DEAD_LETTERS", { group, topic }) ||
+    (isOld && "Counting the dead letters…") ||
+    (error && `The dead letters cannot be counted: ${error.message}`) ||
+    (isExact(remaining) && !lowerBound(remaining) && "There is nothing to re-send.");
+  const run = async job => {
+    const totals = await resendAll({ group, topicId, endOffsets, skipInvalid }, job);
+    const view = html`<${ResendOutcome} ...${totals} shown=${remaining}/>`;
+    if (totals.isDone) return { result: view };
+    refresh();
+    return { note: view };
+  };
+  const command = commandLine("weir queue resend", group, skipInvalid ? "--skip-invalid --yes" : "--yes");
+  return html`<${Dialog} title=${`Re-send the dead letters of ${group}`} stop="Stop" focusCancel problem=${problem}
+      action=${`Re-send ${measurementText(remaining, letters, "dead letters")}`} command=${command} run=${run}
+      onClose=${onClose}>
     ${
-      topic
-        ? html`<${RemainingRecords} described=${described}/>`
-        : html`<p data-status="unknown">The dead-letter topic is unknown.</p>`
+      groups.length > 1 &&
+      html`<label class="row">Group <select value=${group} onChange=${e => setGroup(e.target.value)}>
+        ${groups.map(each => html`<option value=${each}>${each}</option>`)}</select></label>`
     }
+    <p>This appends each of the group's dead letters to its source partition, once.</p>
+    ${
+      current &&
+      html`<p>Not re-sent yet: <b>${measurementText(remaining, letters, "an unknown number")}</b> in ${topic}.</p>`
+    }
+    ${children}
     <p data-status="degraded">Every group that reads those partitions receives the records again.</p>
     <label class="check">
       <input type="checkbox" checked=${skipInvalid} onChange=${e => setSkipInvalid(e.target.checked)}/>
       Skip invalid dead letters permanently, instead of stopping at the first one</label>
+  </>`;
+}
+
+// Returns the step that makes a topic accept dead letters, or undefined if it needs none. `found` is from useTopic.
+function preparation(name, found) {
+  const option = `--config ${ENABLE_KEY}=true`;
+  const configs = { [ENABLE_KEY]: "true" };
+  if (isMissing(found.error))
+    return {
+      text: `The topic ${name} does not exist, and will be created.`,
+      command: commandLine("weir topic create", name, option),
+      run: () => call("AdminService/CreateTopic", { name, configs }),
+    };
+  const { id, configs: current = [] } = found.current?.topic ?? {};
+  if (!current.some(each => each.name === ENABLE_KEY && each.value !== "true")) return undefined;
+  return {
+    text: `The topic ${name} exists, and will be changed to accept dead letters.`,
+    command: commandLine("weir topic alter", name, option),
+    run: () => call("AdminService/AlterTopic", { topic: { id }, setConfigs: configs }),
+  };
+}
+
+function ChangeDeadLetterTopic({ group, onClose }) {
+  const settings = useCall("AdminService/DescribeConfigs", { scope: { group } }, 0);
+  const [config, onOutdated] = useShown(settings.current?.configs?.find(each => each.name === TOPIC_KEY));
+  const [typed, setTyped] = useState();
+  const previous = config?.value ?? "";
+  const name = (typed ?? previous).trim();
+  const settled = useSettled(name);
+  const found = useTopic(settled);
+  const isChecked = !name || (name === settled && !found.isOld);
+  const step = name && isChecked ? preparation(name, found) : undefined;
+  const problem =
+    (!config && (settings.error?.message ?? "Loading the settings…")) ||
+    (!isChecked && "Looking up the topic…") ||
+    (name && !isMissing(found.error) && !isDenied(found.error) && found.error?.message) ||
+    (name === previous && !step && (name ? "The group already uses this topic." : "Enter a topic."));
+  const option = name ? `--config ${TOPIC_KEY}=${shellQuote(name)}` : `--remove-config ${TOPIC_KEY}`;
+  const command = [step?.command, commandLine("weir group config", group, option)].filter(Boolean).join(" && ");
+  const run = async () => {
+    await step?.run();
+    const change = name ? { set: { [TOPIC_KEY]: name } } : { remove: [TOPIC_KEY] };
+    await call("AdminService/AlterConfigs", {
+      scope: { group },
+      ...change,
+      expected: [expectedConfig(config, "GROUP")],
+    });
+    return { notice: name ? `The dead letters of ${group} go to ${name}.` : `${group} has no dead-letter topic.` };
+  };
+  const isRemoval = !name && !!previous;
+  return html`<${Dialog} title=${`Dead-letter topic of ${group}`} action=${isRemoval ? "Remove the setting" : "Apply"}
+      isDestructive=${isRemoval} problem=${problem} command=${!problem && command} run=${run} onOutdated=${onOutdated}
+      onClose=${onClose}>
+    <label>Topic <small>receives the records that the group gives up</small>
+      <input value=${typed ?? previous} autocomplete="off" spellcheck="false" onInput=${e => setTyped(e.target.value)}/>
+    </label>
+    ${step && html`<p>${step.text}</p>`}
+    ${isRemoval && html`<p data-status="broken">Without a topic, records that are given up are discarded.</p>`}
+    ${
+      previous &&
+      name !== previous &&
+      html`<p data-status="degraded">The dead letters in ${previous} stay there, and the group no longer re-sends them.</p>`
+    }
   </>`;
 }

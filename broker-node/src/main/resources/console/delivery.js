@@ -1,9 +1,10 @@
-// Shows why a share group does not deliver records, as `weir explain` does.
+// Shows why a group does not deliver records, as `weir explain` does.
 import { html, useState } from "./preact.js";
 import { call } from "./api.js";
-import { Dialog, KEEP_OPEN, Time } from "./components.js";
-import { commandLine, commandOption, nodeTime, OFFSET_FORMAT_HINT, parseOffset, second } from "./format.js";
-import { sentence } from "./group.js";
+import { Time } from "./components.js";
+import { Dialog } from "./dialog.js";
+import { commandLine, commandOption, nodeTime, second, sentence } from "./format.js";
+import { parseOffset } from "./parse.js";
 
 const STATUS_BY_CODE = {
   FINDING_CODE_POSSIBLE_DATA_LOSS: "degraded",
@@ -23,7 +24,7 @@ export function DeliveryFindings({ findings }) {
 function inputProblem({ topic, partition, offset }) {
   if (!topic) return "Enter a topic.";
   if (!/^\d{1,9}$/.test(partition)) return "Enter the number of a partition.";
-  return parseOffset(offset) === undefined ? OFFSET_FORMAT_HINT : undefined;
+  return parseOffset(offset).problem;
 }
 
 function Explanation({ findings, error, atMs }) {
@@ -39,33 +40,30 @@ export function ExplainRecord({ name, topics, initial, onClose }) {
     partition: String(initial?.partition ?? 0),
     offset: initial?.committedOffset ?? "0",
   });
-  const [result, setResult] = useState();
   const problem = inputProblem(input);
   const { topic } = input;
   const partition = Number(input.partition);
-  const offset = String(parseOffset(input.offset));
+  const offset = String(parseOffset(input.offset).value);
   const command =
     !problem && commandLine("weir explain record", [topic, String(partition), offset], commandOption("--group", name));
-  const run = async () => {
+  const run = async ({ signal }) => {
     const request = { topic: { name: topic }, partition, offset, group: name };
-    const { findings, error } = await call("ExplainService/ExplainRecord", request).catch(error => ({ error }));
-    setResult({ command, findings, error, atMs: nodeTime() });
-    return KEEP_OPEN;
+    const { findings, error } = await call("ExplainService/ExplainRecord", request, signal).catch(error => ({ error }));
+    if (signal.aborted) return {};
+    return {
+      note: html`<div role="status"><${Explanation} findings=${findings} error=${error} atMs=${nodeTime()}/></div>`,
+    };
   };
   const field = (key, label, attributes) => html`<label>${label}
     <input name=${key} value=${input[key]} autocomplete="off" ...${attributes}
       onInput=${e => setInput({ ...input, [key]: e.target.value.trim() })}/></label>`;
-  return html`<${Dialog} title=${`Explain a record in ${name}`} action="Explain" close="Close" isReady=${!problem}
+  return html`<${Dialog} title=${`Explain a record in ${name}`} action="Explain" close="Close" stop="Stop" problem=${problem}
       command=${command} run=${run} onClose=${onClose}>
     <div class="row">
       ${field("topic", "Topic", { list: "topics" })}
       ${field("partition", "Partition", { inputmode: "numeric", size: 6 })}
       ${field("offset", "Offset", { inputmode: "numeric", size: 12 })}
       <datalist id="topics">${topics.map(each => html`<option value=${each}/>`)}</datalist>
-    </div>
-    <div role="status">
-      ${problem && html`<p data-status="degraded">${problem}</p>`}
-      ${result?.command === command && html`<${Explanation} ...${result}/>`}
     </div>
   </>`;
 }

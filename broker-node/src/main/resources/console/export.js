@@ -1,9 +1,11 @@
 // The dialog that exports the records that the Records tab selects, as a JSON or CSV file.
-import { html, useRef, useState } from "./preact.js";
-import { Dialog, download, KEEP_OPEN } from "./components.js";
+import { html, useState } from "./preact.js";
+import { download } from "./components.js";
 import { fromBase64, textOf, toBytes } from "./bytes.js";
 import { DECODERS } from "./decoders.js";
+import { Dialog } from "./dialog.js";
 import { Unavailable } from "./offsets.js";
+import { parseCount } from "./parse.js";
 import { QuerySummary } from "./query.js";
 import { isTruncated, readWholeRecord, RecordSearch, UNDECODED_NOTE } from "./search.js";
 import { describeCounts } from "./unevaluated.js";
@@ -11,6 +13,7 @@ import { count, plural } from "./format.js";
 
 const MAX_VALUE_BYTES = 1 << 20,
   MAX_FILE_BYTES = 64 << 20,
+  MAX_RECORDS = 1000000,
   BATCH_SIZE = 200;
 
 // Decodes a key or value to text, or keeps it as Base64 if it is binary or does not have the decoder's format.
@@ -51,9 +54,9 @@ function toCsv(each, decoders) {
   ].join(",");
 }
 
-// Converts the first `limit` matches to lines. After `job.isStopped` is set, it returns those found until then.
-async function collect(job, limit, toLine, onProgress) {
-  const { finder } = job;
+// Converts the first `limit` matches to lines. After `signal` is aborted, it returns those found until then.
+async function collect(finder, limit, toLine, signal, onProgress) {
+  signal.addEventListener("abort", () => finder.stop());
   const result = { lines: [], bytes: 0, truncated: 0 };
   const remaining = () => limit - result.lines.length;
   const append = async matches => {
@@ -70,8 +73,8 @@ async function collect(job, limit, toLine, onProgress) {
     const batchSize = Math.min(BATCH_SIZE, remaining());
     await finder.search(batchSize, () => onProgress(result.lines.length + finder.matches(batchSize).length));
     await append(finder.settled.splice(0));
-  } while (!job.isStopped && remaining() && result.bytes < MAX_FILE_BYTES && !finder.isEnded);
-  const { isStopped } = job;
+  } while (!signal.aborted && remaining() && result.bytes < MAX_FILE_BYTES && !finder.isEnded);
+  const isStopped = signal.aborted;
   if (isStopped) await append(finder.matches(remaining()));
   return { ...result, isStopped, isAtLimit: !remaining() && !finder.isEnded };
 }
@@ -90,28 +93,14 @@ const gaps = ({ isStopped, isAtLimit, bytes, truncated, isUndecoded }, { filterC
 export function Export({ query, decoders, onClose }) {
   const name = query.topic;
   const [kind, setKind] = useState("json");
-  const [maxRecords, setMaxRecords] = useState("1000");
-  const [state, setState] = useState({});
-  const current = useRef();
-  const stop = () => {
-    if (!current.current) return;
-    current.current.isStopped = true;
-    current.current.finder.stop();
-  };
-  const close = () => {
-    stop();
-    current.current = undefined;
-    onClose();
-  };
-  const run = async () => {
+  const [maxRecords, setMaxRecords] = useState("1,000");
+  const limit = parseCount(maxRecords, MAX_RECORDS);
+  const run = async ({ signal, report }) => {
     const finder = new RecordSearch(query, { valueBytes: MAX_VALUE_BYTES, perCall: BATCH_SIZE });
-    const job = (current.current = { finder });
     const toLine = match => (kind === "json" ? toJson : toCsv)(match, decoders);
-    const result = await collect(job, Number(maxRecords), toLine, found => setState({ found }));
+    const result = await collect(finder, limit.value, toLine, signal, found => report(`${count(found)} found`));
     const { lines } = result;
     const { failures } = finder;
-    setState({});
-    if (current.current !== job) return;
     if (!lines.length && failures.length === query.partitions.length) throw failures[0].error;
     download(
       `${name}.${kind}`,
@@ -120,13 +109,15 @@ export function Export({ query, decoders, onClose }) {
         : ["partition,offset,timestamp,key,value,headers", ...lines].join("\r\n") + "\r\n",
     );
     const notes = gaps(result, finder);
-    if (!notes.length && !failures.length) return;
-    setState({ saved: lines.length, notes, failures });
-    return KEEP_OPEN;
+    const saved = `Saved ${plural(lines.length, "record")}.`;
+    if (!notes.length && !failures.length) return { notice: saved };
+    return {
+      note: html`<p role="status">${saved} ${notes.join(" ")}</p>
+        <${Unavailable} failures=${failures} effect="incomplete in the file"/>`,
+    };
   };
-  const isSaved = state.saved !== undefined;
-  return html`<${Dialog} title=${`Export ${name}`} action="Download" isReady=${/^[1-9]\d{0,5}$/.test(maxRecords)}
-      isDone=${isSaved} close=${isSaved ? "Close" : "Cancel"} run=${run} onClose=${close}>
+  return html`<${Dialog} title=${`Export ${name}`} action="Download" stop="Stop and save" run=${run} onClose=${onClose}
+      problem=${limit.problem && `Maximum records: ${limit.problem}`}>
     <${QuerySummary} query=${query}/>
     <div class="row">
       <label class="row">Format <select value=${kind} onChange=${e => setKind(e.target.value)}>
@@ -138,12 +129,5 @@ export function Export({ query, decoders, onClose }) {
     <p class="muted">
       The selected decoders apply. Other binary data is written as Base64. The file is limited to 64 MB.
     </p>
-    ${
-      state.found !== undefined &&
-      html`<p class="row"><span role="status">${count(state.found)} found</span>
-      <button type="button" onClick=${stop}>Stop and save</button></p>`
-    }
-    ${isSaved && html`<p role="status">Saved ${plural(state.saved, "record")}. ${state.notes.join(" ")}</p>`}
-    <${Unavailable} failures=${state.failures} effect="incomplete in the file"/>
   </>`;
 }

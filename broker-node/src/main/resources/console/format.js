@@ -1,4 +1,4 @@
-// Formats and parses numbers, sizes and times. 64-bit numbers arrive as strings and keep their precision.
+// Formats numbers, sizes and times. 64-bit numbers arrive as strings and keep their precision.
 
 const numberFormat = new Intl.NumberFormat("en");
 export const count = n => numberFormat.format(typeof n === "string" ? BigInt(n) : n || 0);
@@ -15,7 +15,16 @@ export function size(bytes) {
   }
   return `${unit && n < 9.95 ? n.toFixed(1) : Math.round(n)} ${UNITS[unit]}`;
 }
-export const rate = bytes => (Number(bytes || 0) ? size(bytes) + "/s" : "–");
+
+// The largest 64-bit number, which stands for "no limit".
+export const UNLIMITED = "9223372036854775807";
+
+export function rate(bytes) {
+  if (Number(bytes) >= Number(UNLIMITED)) return "unlimited";
+  return Number(bytes || 0) ? size(bytes) + "/s" : "–";
+}
+
+export const sentence = text => (text ? text[0].toUpperCase() + text.slice(1) + (/[.!?…]$/.test(text) ? "" : ".") : "");
 
 // Converts a time of the browser's clock, which may be wrong, to the node's clock.
 let clockOffsetMs = 0;
@@ -96,45 +105,6 @@ export function timeOrDate(ms, time = minute) {
   const year = p.y === dateParts(nodeTime()).y ? "" : ` ${p.y}`;
   return `${p.d} ${MONTHS[p.m - 1]}${year}` + (time === minute ? "" : " " + time(ms));
 }
-
-const TIME_FORMAT_HINT = "Enter a time as 2026-12-20 14:00, 14:00, or epoch milliseconds.";
-const DATE_TIME = /^(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d)(?::(\d\d)(?:\.(\d{1,9}))?)?(Z|[+-](?:0\d|1[0-7]):[0-5]\d)?)?$/;
-
-function readDateTime(text) {
-  const match = DATE_TIME.exec(/^\d\d:[\d:.]+$/.test(text) ? `${day(nodeTime())} ${text}` : text);
-  if (!match) return { problem: TIME_FORMAT_HINT };
-  const [, date, time = "00:00", seconds = "00", fraction = "", offset] = match;
-  const fields = `${date}T${time}:${seconds}.${fraction.padEnd(3, "0").slice(0, 3)}`;
-  // Date turns 30 February into 2 March, so the result must be compared with the input.
-  if (new Date(fields + "Z").toJSON() !== fields + "Z")
-    return { problem: `This date or time does not exist. ${TIME_FORMAT_HINT}` };
-  const ms = Date.parse(fields + (offset ?? (zone.isLocal ? "" : "Z")));
-  if (ms < 0) return { problem: "This time is before 1970." };
-  const occurrences = [ms, ms + H / 2, ms + H].filter(each => `${day(each)}T${exactTime(each)}` === fields);
-  if (offset || occurrences.length === 1) return { ms };
-  return { problem: "A clock change skips or repeats this time. Add a UTC offset, as in 2026-10-25 02:30+01:00." };
-}
-
-// A smaller number than that of 1990 is probably in seconds, or a date without hyphens.
-const readEpochMs = ms =>
-  ms > 0 && ms < Date.UTC(1990)
-    ? { problem: `As epoch milliseconds, this number means ${day(ms)}. ${TIME_FORMAT_HINT}` }
-    : { ms };
-
-// Applies the rules of the CLI's TimestampParser, except that a time without a UTC offset is in the page's time zone.
-function readTime(text) {
-  const result = /^\d+$/.test(text) ? readEpochMs(Number(text)) : readDateTime(text);
-  return result.ms > nodeTime() + MIN ? { problem: "This time is in the future." } : result;
-}
-
-// Parses "2026-12-20 14:00", "14:00" (today) or epoch milliseconds. Returns epoch milliseconds, or undefined if the
-// time is malformed, impossible or in the future. `timeProblem` then returns the reason.
-export const parseTime = text => readTime(text.trim()).ms;
-export const timeProblem = text => readTime(text.trim()).problem;
-
-// Parses a record's offset, like the CLI's OffsetConverter. Returns a BigInt, or undefined for invalid text.
-export const parseOffset = text => (/^\d{1,18}$/.test(text.trim()) ? BigInt(text) : undefined);
-export const OFFSET_FORMAT_HINT = "Enter the offset as a number of up to 18 digits, without a sign or separators.";
 
 // Formats a time for use as a command-line argument.
 export const isoTime = ms => new Date(Number(ms)).toISOString().replace(/(:00)?\.000Z/, "Z");

@@ -1,8 +1,10 @@
 // The page of one consumer group: its lag, findings, members and committed offsets.
 import { html, useEffect, useRef, useState } from "./preact.js";
 import { call, isDenied, useCall } from "./api.js";
-import { Bar, DeniedPage, Dialog, Findings, link, Status, ErrorBanner, SkeletonRows } from "./components.js";
+import { Bar, DeniedPage, Findings, link, Status, ErrorBanner, SkeletonRows } from "./components.js";
 import { Chart } from "./charts.js";
+import { DeliveryFindings } from "./delivery.js";
+import { Dialog } from "./dialog.js";
 import { Reset } from "./reset.js";
 import { OpenTransactions } from "./transactions.js";
 import { ago, commandLine, count, duration, plural } from "./format.js";
@@ -62,7 +64,12 @@ const OMITTED_FINDINGS = new Set([
     "FINDING_CODE_GROUP_WAITS_FOR_TRANSACTION",
   ]),
   LAG_THRESHOLD_MS = 60000;
-export const sentence = text => (text ? text[0].toUpperCase() + text.slice(1) + (/[.!?]$/.test(text) ? "" : ".") : "");
+// Whether a finding of the cluster's health says the same as `finding`, which is from ExplainGroup.
+const isRepeatedBy = finding => health =>
+  finding.code === `FINDING_CODE_${health.code}` ||
+  (finding.code.startsWith("FINDING_CODE_GROUP_LAG") &&
+    ["GROUP_LAGGING", "GROUP_WITHOUT_MEMBERS"].includes(health.code));
+
 const abbreviateList = numbers =>
   numbers.length > 6 ? `${numbers.slice(0, 5).join(", ")} and ${numbers.length - 5} more` : numbers.join(", ");
 
@@ -176,7 +183,7 @@ function TopicOffsets({ topic, partitions }) {
 export function DeleteGroup({ name, isShare, onClose }) {
   const run = async () => {
     await call("GroupService/DeleteGroup", { group: name });
-    location.hash = link("groups");
+    return { notice: `Deleted the group ${name}.`, url: link("groups") };
   };
   const effect = isShare
     ? "This deletes the group's progress, but no records or settings. Workers that join later start as a new group."
@@ -222,6 +229,7 @@ export function Group({ values, health }) {
     diagnosis = (explained?.findings || []).filter(
       each =>
         !OMITTED_FINDINGS.has(each.code) &&
+        !found.some(isRepeatedBy(each)) &&
         (each.code !== "FINDING_CODE_GROUP_LAG" || lowerBound(progress?.group?.measuredLagMs) > LAG_THRESHOLD_MS),
     );
   const isShare = progress?.group?.share;
@@ -250,13 +258,8 @@ export function Group({ values, health }) {
     ${described?.filter !== undefined && html`<${GroupFilter} expression=${described.filter}/>`}
     <${OpenTransactions} partitions=${partitions.filter(isBlocked)}/>
     ${
-      !found.length && diagnosis.length
-        ? html`<section class="panel" aria-label="Diagnosis"><ol class="findings">${diagnosis.map(
-            each =>
-              html`<li key=${each.cause} data-status="idle"><div><h2>${sentence(each.cause)}</h2>
-                <p>${sentence(each.advice)}</p></div></li>`,
-          )}</ol></section>`
-        : ""
+      diagnosis.length > 0 &&
+      html`<section class="panel" aria-label="Diagnosis"><${DeliveryFindings} findings=${diagnosis}/></section>`
     }
     ${
       isMissing
@@ -264,7 +267,7 @@ export function Group({ values, health }) {
         : html`
           <${GroupCharts} samples=${data?.samples || []}
           lag=${described && !describeError ? totalLag(partitions) : undefined}
-          isLagging=${data?.group?.fallingBehind || found.length > 0}/>
+          isLagging=${data?.group?.fallingBehind || data?.group?.lagging || found.length > 0}/>
     <div class="cols">${
       described
         ? html`<${Members} described=${described} partitions=${partitions} atMs=${atMs} summary=${progress?.group}/>`
@@ -279,7 +282,7 @@ export function Group({ values, health }) {
     ${
       dialog === "reset" &&
       html`<${Reset} name=${name} topics=${topics} partitions=${partitions}
-        areCommitsKnown=${isMissing || (!!described && !describeError)} onClose=${close}/>`
+        areCommitsKnown=${isMissing || (!!described && !describeError)} onOutdated=${refresh} onClose=${close}/>`
     }
     ${dialog === "delete" && html`<${DeleteGroup} name=${name} onClose=${close}/>`}`;
 }

@@ -45,16 +45,19 @@ const STATES = {
   GROUP_STATE_STABLE: ["healthy", "stable"],
 };
 
+// A lagging group has old records to read, even if their number does not grow.
+const behindLabel = group => (group.fallingBehind ? "falling behind" : group.lagging && "lagging");
+
 // Such a group may be falling behind without being reported as such.
-const hasUnknownProgress = group => group.members > 0 && !group.fallingBehind && !isExact(group.measuredLag);
+const hasUnknownProgress = group => group.members > 0 && !behindLabel(group) && !isExact(group.measuredLag);
 
 export const ShareProblems = ({ codes }) =>
   codes && html`<${Status} kind="degraded">${codes.map(code => SHARE_PROBLEMS[code] ?? code).join(", ")}</>`;
 
 export const GroupState = ({ group }) => {
   if (group.shareProblemCodes) return html`<${ShareProblems} codes=${group.shareProblemCodes.slice(0, 1)}/>`;
-  const [kind, label] = group.fallingBehind
-    ? ["degraded", "falling behind"]
+  const [kind, label] = behindLabel(group)
+    ? ["degraded", behindLabel(group)]
     : STATES[group.state] || ["unknown", "unknown"];
   return html`<${Status} kind=${hasUnknownProgress(group) ? "unknown" : kind}>${label}</>`;
 };

@@ -1,13 +1,22 @@
 // The history page: metadata changes, with their authors.
-import { html, useEffect, useMemo, useState } from "./preact.js";
+import { html, useMemo, useState } from "./preact.js";
 import { call, isDenied, useCall } from "./api.js";
 import { mergePartitionChanges } from "./changes.js";
-import { DeniedPage, FilterButtons, SearchInput, setParams, Time, ErrorBanner } from "./components.js";
-import { count, day, parseTime, second, timeProblem } from "./format.js";
+import {
+  DeniedPage,
+  FilterButtons,
+  SearchInput,
+  setParams,
+  Time,
+  ErrorBanner,
+  useSettled,
+  useTimeOfInput,
+} from "./components.js";
+import { count, day, second } from "./format.js";
+import { parseTime } from "./parse.js";
 
 const METHOD = "ClusterStatusService/ListChanges";
 const PAGE_SIZE = 50;
-const TYPING_PAUSE_MS = 250;
 
 // The text of a change, with its topic name in bold.
 function ChangeText({ change }) {
@@ -39,16 +48,6 @@ function useChanges(filter) {
   return { ...list, error: newest.error ?? list.error, atMs: newest.atMs, loadOlder };
 }
 
-// Returns `text` once it has not changed for a moment, because every search reads the history from disk.
-function useSettled(text) {
-  const [settled, setSettled] = useState(text);
-  useEffect(() => {
-    const timer = setTimeout(() => setSettled(text), TYPING_PAUSE_MS);
-    return () => clearTimeout(timer);
-  }, [text]);
-  return settled;
-}
-
 function Entry({ change, isOpen, onOpen }) {
   const author = change.author;
   return html`<li class=${author ? "" : "auto"}><${Time} ms=${change.timeMs} as=${second}/><div>
@@ -75,12 +74,9 @@ function Entry({ change, isOpen, onOpen }) {
 
 export function History({ values }) {
   const { q = "", who = "", until = "", open } = values,
-    problem = until && timeProblem(until),
-    end = until && parseTime(until),
-    untilMs =
-      end === undefined || end === ""
-        ? undefined
-        : String(end + (/^\d{4}-\d\d?-\d\d?$/.test(until.trim()) ? 86399999 : 0));
+    nowMs = useTimeOfInput(until),
+    { value: end, problem } = until ? parseTime(until, nowMs) : {},
+    untilMs = end === undefined ? undefined : String(end + (/^\d{4}-\d\d?-\d\d?$/.test(until.trim()) ? 86399999 : 0));
   const changes = useChanges({
     text: useSettled(q.trim()),
     userInitiatedOnly: who === "people",
@@ -97,7 +93,7 @@ export function History({ values }) {
     <${ErrorBanner} error=${error} atMs=${atMs}/>
     <section class="panel">
       <search class="row">
-      <${SearchInput} value=${q} hint="Topic, node or user" label="Filter by topic, node or user"
+      <${SearchInput} value=${q} hint="Topic, node, user or any other text" label="Filter the history"
       onInput=${text => setParams({ q: text })}/>
       <${FilterButtons} selected=${who} onChoose=${next => setParams({ who: next })} options=${[
         ["", "All"],

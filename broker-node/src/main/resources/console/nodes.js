@@ -1,7 +1,8 @@
 // The nodes page: which nodes are safe to stop, their disks and versions, and the metadata quorum.
 import { html, useState } from "./preact.js";
 import { call, isDenied, useCall } from "./api.js";
-import { Bar, DeniedPage, Dialog, Status, Time, ErrorBanner, link, SkeletonRows, FailureNote } from "./components.js";
+import { Bar, DeniedPage, Status, Time, ErrorBanner, link, SkeletonRows, FailureNote } from "./components.js";
+import { Dialog } from "./dialog.js";
 import { NodeState, DiskUsage, isDecommissioned, leaderCount, nodeRate } from "./overview.js";
 import { Decommission } from "./plans.js";
 import { count, plural, size } from "./format.js";
@@ -31,15 +32,29 @@ function SafeToStop({ node }) {
   return node.stopReason ? html`<${Status} kind="degraded">yes, but</> ${node.stopReason}` : "yes";
 }
 
+// A node of an earlier version does not report how many leaderships can move.
+function drainEffect({ leaderships = 0, movableLeaderships: movable }) {
+  if (movable === 0 && leaderships > 0)
+    return (
+      `No leadership can move now: each of the node's ${plural(leaderships, "partition")} lacks an in-sync replica ` +
+      "on a node that is serving and not drained."
+    );
+  const staying = leaderships - movable > 0 ? ` The other ${count(leaderships - movable)} cannot move now.` : "";
+  return (
+    `Leadership of up to ${plural(movable ?? leaderships, "partition")} moves to other nodes within seconds ` +
+    `and stays there until you undo the drain.${staying} Clients see no errors, and no data moves.`
+  );
+}
+
 function Drain({ node, onClose }) {
   const scope = { broker: node.nodeId },
     // The action must not turn into its opposite while the dialog is open.
     [isDrained] = useState(node.drained);
-  const run = () =>
-    call(
-      "AdminService/AlterConfigs",
-      isDrained ? { scope, remove: ["leader.drain"] } : { scope, set: { "leader.drain": "true" } },
-    );
+  const run = async () => {
+    const change = isDrained ? { remove: ["leader.drain"] } : { set: { "leader.drain": "true" } };
+    await call("AdminService/AlterConfigs", { scope, ...change });
+    return { notice: isDrained ? `Undid the drain of node ${node.nodeId}.` : `Marked node ${node.nodeId} as drained.` };
+  };
   return html`
     <${Dialog} title=${isDrained ? `Undo the drain of node ${node.nodeId}?` : `Drain node ${node.nodeId}?`}
     action=${isDrained ? "Undo drain" : `Drain node ${node.nodeId}`} focusCancel
@@ -47,8 +62,7 @@ function Drain({ node, onClose }) {
     <p>${
       isDrained
         ? "The node is drained. It will again lead the partitions for which it is the preferred leader."
-        : `Leadership of up to ${plural(node.leaderships, "partition")} moves to other nodes within seconds ` +
-          `and stays there until you undo the drain. Clients see no errors, and no data moves.`
+        : drainEffect(node)
     }</p>
     ${
       !isDrained &&

@@ -30,16 +30,21 @@ export async function listOffsets(topic, partitions, position, signal) {
   return { rows: rows.sort(byPartition), failures: failures.sort(byPartition) };
 }
 
-// The result of listOffsets for the current arguments; {} until it arrives, and while `position` is undefined.
-export function useOffsets(topic, partitions, position) {
+export const LOOKING_UP = "Looking up the offsets…";
+
+// The result of listOffsets for the current arguments; {} until it arrives, and while `position` is undefined. `basis` is
+// other data that the offsets will be compared with. When it changes, they are looked up again. Until then, the result
+// keeps its earlier `basis`, and `isOutdated`.
+export function useOffsets(topic, partitions, position, basis) {
   const [state, setState] = useState({});
   const key = JSON.stringify([topic, partitions, position]);
+  const basisKey = JSON.stringify(basis);
   useEffect(() => {
     if (!position || !partitions.length) return;
     const controller = new AbortController();
     const load = () =>
       listOffsets(topic, partitions, position, controller.signal).then(
-        result => setState({ key, ...result }),
+        result => setState({ key, basis, basisKey, ...result }),
         () => {},
       );
     const timer = setTimeout(load, TYPING_PAUSE_MS);
@@ -47,8 +52,8 @@ export function useOffsets(topic, partitions, position) {
       clearTimeout(timer);
       controller.abort();
     };
-  }, [key]);
-  return state.key === key ? state : {};
+  }, [key, basisKey]);
+  return state.key === key ? { ...state, isOutdated: state.basisKey !== basisKey } : {};
 }
 
 export const clamp = (n, low, high) => (n < low ? low : n > high ? high : n);

@@ -19,12 +19,13 @@ export function PagePermissions({ topic, group, children }) {
   return html`<${PageDenials.Provider} value=${useDenials({ topic, group })}>${children}</>`;
 }
 
-// A button that is disabled if the user may not take `action` on the page's subject. Its tooltip then gives the cause.
-export function ActionButton({ action, disabled, title, children, ...rest }) {
+// A button that is disabled if the user may not take `action` on the page's subject, or if there is another `problem`.
+// Its tooltip then gives the cause, and so does a notice when it is pressed.
+export function ActionButton({ action, problem, children, ...rest }) {
   const denials = useContext(PageDenials);
   const isPending = denials.isOld && isSubjectToAcls();
-  const denial = findDenial(denials, action);
-  return html`<button ...${rest} disabled=${!!(disabled || denial || isPending)} title=${denial ?? title ?? ""}>
+  const cause = findDenial(denials, action) || problem || (isPending ? "Checking your permissions…" : "");
+  return html`<button ...${rest} disabled=${!!cause} title=${cause}>
     ${children}
   </button>`;
 }

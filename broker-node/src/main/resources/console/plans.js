@@ -1,9 +1,11 @@
 // Dialogs that start reassignments. Each shows the node's plan first, by making the same call with `validateOnly`.
 import { html, useContext, useState } from "./preact.js";
 import { call, useCall } from "./api.js";
-import { Dialog, HasController, link, Scroller, KEEP_OPEN } from "./components.js";
+import { HasController, link, Scroller } from "./components.js";
+import { Dialog } from "./dialog.js";
 import { commandLine, commandOption, count, duration, plural, size } from "./format.js";
 import { bounded, isExact, lowerBound, measurementText } from "./measurement.js";
+import { parseCount } from "./parse.js";
 
 const PARTITIONS_SHOWN = 50;
 
@@ -61,28 +63,33 @@ function Plan({ plan }) {
       }</></details>`;
 }
 
-// `request` is undefined while the input is incomplete. A plan without partitions shows `emptyText`, and can be
-// confirmed only with `allowEmpty`. `describe` adds content for the response.
-function PlanDialog({ method, request, emptyText, allowEmpty, describe, children, ...dialog }) {
+// `request` is ignored while the input has a `problem`. A plan without partitions shows `emptyText`, and can be confirmed
+// only with `allowEmpty`. `describe` adds content for the response.
+function PlanDialog({ method, request, problem, emptyText, allowEmpty, describe, children, ...dialog }) {
   // Without a controller, each keystroke would occupy one of the node's few call slots until the call times out.
   const hasController = useContext(HasController),
-    canPlan = hasController && !!request;
+    canPlan = hasController && !problem;
   const rpc = "ReassignmentService/" + method,
     preview = useCall(canPlan && rpc, { ...request, validateOnly: true }, 0);
   const { data, error } = canPlan && !preview.isOld ? preview : {},
     plan = data && !error ? data.plan || {} : undefined;
   const run = async () => {
-    const { stage, waitingFor } = await call(rpc, request);
+    const { stage, waitingFor, plan: started } = await call(rpc, request);
     if (stage === "DECOMMISSION_STAGE_CHANGING_VOTERS")
       throw new Error(`The decommission is waiting for ${waitingFor}. Confirm again to retry.`);
-    location.hash = link("reassignments");
+    const total = started?.totalPartitions;
+    const notice = total ? `Started to reassign ${plural(total, "partition")}.` : `Confirmed. ${emptyText}`;
+    return { notice, url: link("reassignments") };
   };
-  return html`<${Dialog} ...${dialog} isReady=${!!plan && (allowEmpty || plan.totalPartitions > 0)} run=${run}>
+  const obstacle =
+    (!hasController && "No plan can be made until a controller is active.") ||
+    problem ||
+    error?.message ||
+    (!plan && "Planning…") ||
+    (!plan.totalPartitions && !allowEmpty && emptyText);
+  return html`<${Dialog} ...${dialog} problem=${obstacle} run=${run}>
     ${children}
-    ${error && html`<p data-status="broken" role="alert">${error.message}</p>`}
-    ${!hasController && html`<p data-status="unknown">No plan can be made until a controller is active.</p>`}
-    ${canPlan && !data && !error && html`<p class="muted">Planning…</p>`}
-    ${plan && (plan.totalPartitions ? html`<${Plan} plan=${plan}/>` : html`<p>${emptyText}</p>`)}
+    ${plan && (plan.totalPartitions ? html`<${Plan} plan=${plan}/>` : allowEmpty && html`<p>${emptyText}</p>`)}
     ${plan?.warnings?.map(warning => html`<p data-status="degraded">${warning}</p>`)}
     ${plan && describe?.(data)}
   </>`;
@@ -104,7 +111,8 @@ export function Decommission({ nodes = [], nodeId, onClose }) {
     verb = nodeId ? "Continue to decommission" : "Decommission";
   return html`<${PlanDialog} title=${nodeId ? `${verb} node ${nodeId}?` : "Decommission a node"}
     action=${chosen ? `${verb} node ${chosen}` : verb}
-      isDestructive method="DecommissionNode" request=${chosen ? { nodeId: Number(chosen) } : undefined} allowEmpty
+      isDestructive method="DecommissionNode" request=${{ nodeId: Number(chosen) }} allowEmpty
+      problem=${!chosen && "Choose a node."}
       emptyText="No further partition needs to be reassigned." describe=${targetVoters}
       command=${`weir cluster decommission ${chosen || "ID"} --no-wait`} onClose=${onClose}>
     ${
@@ -122,27 +130,25 @@ export function Decommission({ nodes = [], nodeId, onClose }) {
 export const replicationFactor = (partition = {}) =>
   (partition.replicas || []).length - (partition.addedReplicas || []).length;
 
-export function ChangeReplicationFactor({ name, current, onClose }) {
-  const [factor, setFactor] = useState(String(current)),
-    isValid = /^[1-9]\d{0,3}$/.test(factor);
+export function ChangeReplicationFactor({ name, topicId, current, onClose }) {
+  const [text, setText] = useState(String(current)),
+    { value: factor, problem } = parseCount(text);
   return html`<${PlanDialog} title=${`Change the replication factor of ${name}`}
-    action=${isValid ? `Change to ${factor}` : "Change"}
-      method="ChangeReplicationFactor"
-        request=${isValid ? { topic: { name }, replicationFactor: Number(factor) } : undefined}
+      action=${problem ? "Change" : `Change to ${factor}`} problem=${problem}
+      method="ChangeReplicationFactor" request=${{ topic: { id: topicId }, replicationFactor: factor }}
       emptyText="The topic already has this replication factor, or is being reassigned to it."
-      command=${commandLine("weir topic alter", name, "--replication-factor", isValid ? factor : "N")}
+      command=${commandLine("weir topic alter", name, "--replication-factor", factor ?? "N")}
         onClose=${onClose}>
-    <label>Replication factor <input inputmode="numeric" value=${factor}
-      onInput=${e => setFactor(e.target.value.trim())}/></label>
+    <label>Replication factor <input inputmode="numeric" value=${text}
+      onInput=${e => setText(e.target.value)}/></label>
     ${
-      isValid &&
       factor < current &&
       html`<p data-status="degraded">The removed replicas are deleted, and the topic tolerates fewer failures.</p>`
     }
   </>`;
 }
 
-export function ReassignPartition({ name, partitions, onClose }) {
+export function ReassignPartition({ name, topicId, partitions, onClose }) {
   const finalReplicas = i => (partitions[i].targetReplicas || partitions[i].replicas).join(",");
   const [partition, setPartition] = useState(0),
     [text, setText] = useState(finalReplicas(0));
@@ -154,7 +160,8 @@ export function ReassignPartition({ name, partitions, onClose }) {
   };
   return html`<${PlanDialog} title=${`Reassign a partition of ${name}`} action=${`Reassign partition ${partition}`}
       method="ReassignPartitions"
-        request=${isValid ? { partitions: [{ topic: { name }, partition, targetReplicas }] } : undefined}
+      request=${{ partitions: [{ topic: { id: topicId }, partition, targetReplicas }] }}
+      problem=${!isValid && "Enter node ids, separated by commas."}
       emptyText="The partition already has these replicas, or is being reassigned to them."
       command=${commandLine(
         "weir cluster reassign",
@@ -169,27 +176,18 @@ export function ReassignPartition({ name, partitions, onClose }) {
 }
 
 // Runs a preferred leader election for the partitions of topic `name`, or for all topics.
-export function ElectLeaders({ name, partitions = [], onClose }) {
-  const [elected, setElected] = useState(),
-    isDone = elected !== undefined;
+export function ElectLeaders({ name, topicId, partitions = [], onClose }) {
   const run = async () => {
     const response = await call("AdminService/ElectLeaders", {
       type: "ELECTION_TYPE_PREFERRED",
-      partitions: partitions.map((_, partition) => ({ topic: { name }, partition })),
+      partitions: partitions.map((_, partition) => ({ topic: { id: topicId }, partition })),
     });
-    setElected((response.elected || []).length);
-    return KEEP_OPEN;
+    const elected = response.elected?.length;
+    return { result: elected ? `Changed the leader of ${plural(elected, "partition")}.` : "No leader was changed." };
   };
   return html`<${Dialog} title=${`Elect the preferred leaders of ${name ?? "all topics"}?`}
-    action=${isDone ? "" : "Elect leaders"}
-      close=${isDone ? "Close" : "Cancel"}
-        command=${"weir cluster elect-leaders" + (name ? " " + commandOption("--topic", name) : "")}
+      action="Elect leaders" command=${"weir cluster elect-leaders" + (name ? " " + commandOption("--topic", name) : "")}
       run=${run} onClose=${onClose}>
     <p>Each partition's first replica becomes its leader, if it is live and in sync. No data moves.</p>
-    ${
-      isDone &&
-      html`<p role="status">
-        <b>${elected ? `Changed the leader of ${plural(elected, "partition")}.` : "No leader was changed."}</b></p>`
-    }
   </>`;
 }

@@ -2,7 +2,8 @@
 // and the list, the export and the re-send all receive that object, so that they cannot select different records.
 import { html } from "./preact.js";
 import { SearchInput, setParams } from "./components.js";
-import { OFFSET_FORMAT_HINT, parseOffset, parseTime, plural, timeProblem } from "./format.js";
+import { plural } from "./format.js";
+import { parseOffset, parseTime } from "./parse.js";
 
 // The filter modes by their field name in the API's RecordFilter. `option` is the equivalent command-line option.
 export const MODES = new Map([
@@ -13,15 +14,15 @@ export const MODES = new Map([
 
 const invalidParameter = (name, value, allowed) => ({ problem: `The URL has ${name}=${value}. Use ${allowed}.` });
 
-function parseStart(from, at, isOldestFirst) {
+function parseStart(from, at, isOldestFirst, nowMs) {
   if (from === "offset") {
-    const offset = parseOffset(at);
-    if (offset === undefined) return { problem: OFFSET_FORMAT_HINT };
+    const { value: offset, problem } = parseOffset(at);
+    if (problem) return { problem };
     return isOldestFirst ? { fromOffset: offset } : { beforeOffset: offset + 1n };
   }
   if (from === "time") {
-    const ms = parseTime(at);
-    if (ms === undefined) return { problem: timeProblem(at) };
+    const { value: ms, problem } = parseTime(at, nowMs);
+    if (problem) return { problem };
     return isOldestFirst ? { sinceMs: ms } : { untilMs: ms };
   }
   return from ? invalidParameter("from", from, "time or offset") : {};
@@ -35,8 +36,8 @@ export const selectedPartitions = (partitionCount, text) =>
 // - topic, partitions (their numbers) and isOldestFirst;
 // - mode and filter, the filter's text, which is empty to select all records;
 // - at most one bound: fromOffset (inclusive) or beforeOffset (exclusive) as a BigInt, or sinceMs or untilMs (both
-//   inclusive).
-export function parseQuery(topic, partitionCount, values) {
+//   inclusive). A relative time refers to `nowMs`.
+export function parseQuery(topic, partitionCount, values, nowMs) {
   const { q = "", partition = "", from = "", at = "", order = "" } = values;
   const mode = values.mode || "words";
   if (!MODES.has(mode)) return invalidParameter("mode", mode, "words, regex or expression");
@@ -45,7 +46,7 @@ export function parseQuery(topic, partitionCount, values) {
   if (partitionCount && !partitions.length)
     return invalidParameter("partition", partition, `a number from 0 to ${partitionCount - 1}`);
   const isOldestFirst = order === "oldest";
-  const start = parseStart(from, at, isOldestFirst);
+  const start = parseStart(from, at, isOldestFirst, nowMs);
   // Spaces are significant in a pattern, and count for the position of an error in an expression.
   const filter = mode === "regex" || q.trim() ? q : "";
   return start.problem ? start : { topic, partitions, mode, filter, isOldestFirst, ...start };

@@ -4,26 +4,26 @@ import { call, isDenied, useCall } from "./api.js";
 import {
   Bar,
   DeniedPage,
-  Dialog,
   ErrorBanner,
   Findings,
   link,
   Pagination,
   setParams,
   Time,
-  KEEP_OPEN,
   FailureNote,
 } from "./components.js";
+import { Dialog, succeeded } from "./dialog.js";
 import { disk, NodeState } from "./overview.js";
 import { Balance, Decommission, ElectLeaders, replicaChange } from "./plans.js";
-import { commandOption, count, duration, plural, shellQuote, size } from "./format.js";
+import { commandOption, count, duration, plural, rate, size, UNLIMITED } from "./format.js";
 import { isExact, lowerBound, measurementText } from "./measurement.js";
+import { parseRate } from "./parse.js";
 import { ActionButton } from "./permissions.js";
+import { expectedConfig, useShown } from "./shown.js";
 
 const PAGE_SIZE = 50,
   POLL_MS = 2000,
-  THROTTLE_KEY = "replica.catchup.bytes.per.second",
-  UNLIMITED = "9223372036854775807";
+  THROTTLE_KEY = "replica.catchup.bytes.per.second";
 
 const partitionName = each => `${each.topic}-${each.partition || 0}`;
 const share = ({ measuredCopiedBytes, measuredTotalBytes }) =>
@@ -91,25 +91,31 @@ const Disks = ({ nodes, error, reassignments, isPartial }) => html`
     }
   </section>`;
 
+const throttleText = bytes => (bytes === UNLIMITED ? "unlimited" : `${size(bytes)}/s per node`);
+
 function ChangeThrottle({ current, onClose }) {
+  const scope = { cluster: true };
+  const settings = useCall("AdminService/DescribeConfigs", { scope }, 0);
+  const [config, onOutdated] = useShown(settings.current?.configs?.find(each => each.name === THROTTLE_KEY));
   const [text, setText] = useState(current === UNLIMITED ? "unlimited" : String(current / 1e6));
-  const bytes = /^\d{1,9}(\.\d+)?$/.test(text) ? String(Math.round(text * 1e6)) : undefined,
-    value = text === "unlimited" ? UNLIMITED : bytes,
-    scope = { cluster: true };
-  const run = () =>
-    call(
-      "AdminService/AlterConfigs",
-      text ? { scope, set: { [THROTTLE_KEY]: value } } : { scope, remove: [THROTTLE_KEY] },
-    );
-  return html`<${Dialog} title="Change the throttle" action=${text ? "Apply" : "Reset to default"}
-    isReady=${!text || (!!value && value !== current)}
-      command=${
-        "weir cluster config " +
-        (text ? `--config ${THROTTLE_KEY}=${bytes ?? shellQuote(text)}` : `--remove-config ${THROTTLE_KEY}`)
-      }
-      run=${run} onClose=${onClose}>
-    <label>MB/s per node <small>or “unlimited”; clear the field for the default</small>
-      <input value=${text} autocomplete="off" onInput=${e => setText(e.target.value.trim())}/></label>
+  const isReset = !text.trim();
+  const parsed = parseRate(text, "MB"),
+    value = parsed.value?.toString();
+  const problem =
+    (settings.isOld && "Loading the setting…") ||
+    (!isReset && (parsed.problem || (value === (config?.value ?? current) && "This is the current throttle.")));
+  const run = async () => {
+    const change = isReset ? { remove: [THROTTLE_KEY] } : { set: { [THROTTLE_KEY]: value } };
+    // An operator may be allowed to change the throttle but not to describe configs.
+    const expected = config && [expectedConfig(config, "CLUSTER")];
+    await call("AdminService/AlterConfigs", { scope, ...change, expected });
+    return { notice: isReset ? "Reset the throttle to its default." : `Set the throttle to ${rate(value)}.` };
+  };
+  const option = isReset ? `--remove-config ${THROTTLE_KEY}` : `--config ${THROTTLE_KEY}=${value ?? "RATE"}`;
+  return html`<${Dialog} title="Change the throttle" action=${isReset ? "Reset to default" : "Apply"} problem=${problem}
+      command=${`weir cluster config ${option}`} run=${run} onOutdated=${onOutdated} onClose=${onClose}>
+    <label>MB/s per node <small>or with a unit, or “unlimited”; clear the field for the default</small>
+      <input value=${text} autocomplete="off" onInput=${e => setText(e.target.value)}/></label>
     <p>The change applies immediately to all replicas that are catching up, except on nodes that have their own limit. A
       replica never catches up if the throttle is below its write rate.</p>
   </>`;
@@ -117,9 +123,7 @@ function ChangeThrottle({ current, onClose }) {
 
 const Throttle = ({ data, atMs, onChange }) => html`
   <section class="panel"><header><h2>Throttle</h2>
-      <b>${
-        data.throttleBytesPerSecond === UNLIMITED ? "unlimited" : `${size(data.throttleBytesPerSecond)}/s per node`
-      }</b></header>
+      <b>${throttleText(data.throttleBytesPerSecond)}</b></header>
     <div class="pad stack">
       <p class="muted">
         Limits how fast each node sends and receives existing records. In-sync replicas are never throttled.</p>
@@ -134,39 +138,34 @@ const Throttle = ({ data, atMs, onChange }) => html`
 // Cancels the reassignment `only`, or all of them.
 function CancelReassignments({ only, progress, reassignments, onClose }) {
   const current = only ? reassignments.find(each => partitionName(each) === partitionName(only)) : progress;
-  const [result, setResult] = useState();
   const run = async () => {
     const request = only ? { partitions: [{ topic: { name: only.topic }, partition: only.partition }] } : { all: true },
       response = await call("ReassignmentService/CancelReassignments", request);
-    if (!response.warnings) return;
-    setResult(response);
-    return KEEP_OPEN;
+    return succeeded(`Cancelled ${plural(response.cancelledPartitions, "reassignment")}.`, response.warnings);
   };
   return html`
     <${Dialog} title=${only ? `Cancel the reassignment of ${partitionName(only)}?` : "Cancel all reassignments?"}
-      action=${result ? "" : only ? "Cancel reassignment" : "Cancel all"} close=${result ? "Close" : "Keep running"}
-        isDestructive
+      action=${only ? "Cancel reassignment" : "Cancel all"} close="Keep running" isDestructive
       command=${
         "weir cluster reassignments " +
         (only ? `${commandOption("--cancel", only.topic)} --partition ${only.partition || 0}` : "--cancel-all")
       }
       run=${run} onClose=${onClose}>
-    ${
-      result
-        ? html`<p role="status">Cancelled ${plural(result.cancelledPartitions, "reassignment")}.</p>
-          ${result.warnings.map(warning => html`<p data-status="degraded">${warning}</p>`)}`
-        : html`<p>
-          The original replicas stay, and the data copied so far (${amount(current?.measuredCopiedBytes)}) is deleted.
-            Finished reassignments are not undone.</p>`
-    }
+    <p>The original replicas stay, and the data copied so far (${amount(current?.measuredCopiedBytes)}) is deleted.${" "}
+      Finished reassignments are not undone.</p>
   </>`;
+}
+
+async function cancelDecommission(nodeId) {
+  await call("ReassignmentService/CancelDecommission", { nodeId });
+  return { notice: `Cancelled the decommission of node ${nodeId}.` };
 }
 
 const CancelDecommission = ({ nodeId, onClose }) => html`
   <${Dialog} title=${`Cancel the decommission of node ${nodeId}?`} action="Cancel decommission" close="Keep running"
     focusCancel
       command=${`weir cluster decommission ${nodeId} --cancel`}
-      run=${() => call("ReassignmentService/CancelDecommission", { nodeId })} onClose=${onClose}>
+      run=${() => cancelDecommission(nodeId)} onClose=${onClose}>
     <p>The node becomes a normal node again. Replicas that have already been reassigned stay on their new nodes.</p>
   </>`;
 

@@ -1,6 +1,6 @@
 // One record: its row in the list, and its details when it is opened.
 import { html, useEffect, useMemo, useState } from "./preact.js";
-import { CopyButton, download, link, setParams, Time } from "./components.js";
+import { CopyButton, download, link, setParams, Status, Time } from "./components.js";
 import { fromBase64, hex, textOf } from "./bytes.js";
 import { DECODERS } from "./decoders.js";
 import { SchemaLink, typeLabel } from "./schema.js";
@@ -107,6 +107,7 @@ function Details({ topic, match, words, decoders, onSend }) {
       open: idOf(match),
       ...decoders,
     });
+  const partial = !isWhole && "Only the beginning of this record is loaded.";
   const save = () => download(`${topic}-${match.partition}-${record.offset}`, raw);
   return html`<tr class="details"><td colspan="5"><div class="cols">
     ${isDump ? html`<${HexDump} bytes=${raw} label="Value"/>` : html`<${LongText} ...${shown} label="Value"/>`}
@@ -137,10 +138,11 @@ function Details({ topic, match, words, decoders, onSend }) {
       <div class="row">
         ${isWhole && html`<${CopyButton} text=${() => text ?? hex(raw, raw.length)}/>`}
         <${CopyButton} text=${permalink}>Link</>
-        <${ActionButton} action="PRODUCE_RECORDS" disabled=${!isWhole} onClick=${() => onSend(record)}>Send again…</>
+        <${ActionButton} action="PRODUCE_RECORDS" problem=${partial} onClick=${() => onSend(record)}>Send again…</>
       </div>
       <div class="row">
-        <button disabled=${!isWhole || !hasValue} onClick=${save}>Save</button>
+        <button disabled=${!isWhole || !hasValue} title=${partial || (hasValue ? "" : "A tombstone has no value.")}
+          onClick=${save}>Save</button>
         ${
           (pieces || hasSchema) &&
           html`<button aria-pressed=${String(asStored)} onClick=${() => setAsStored(!asStored)}>
@@ -151,8 +153,15 @@ function Details({ topic, match, words, decoders, onSend }) {
   </div></td></tr>`;
 }
 
+// `isResent` is undefined if it is unknown. A re-send also passes over invalid letters, if it is told to skip them.
+const LetterNote = ({ reason, isResent }) => html`<div class="letter">
+  ${isResent === undefined && html`<${Status} kind="unknown">dead letter</>`}
+  ${isResent === true && html`<span data-status="idle" title="Or skipped as invalid">re-sent</span>`}
+  ${isResent === false && html`<${Status} kind="degraded">not re-sent</>`}${" "}
+  <span class="muted">Reason: ${escapeControls(reason || "none given")}</span></div>`;
+
 // A record never changes, so its row is rendered once, and not again for every record that arrives.
-export function RecordRow({ topic, match, words, decoders, isOpen, onSend }) {
+export function RecordRow({ topic, match, words, decoders, letter, isOpen, onSend }) {
   const { partition, record } = match;
   const toggle = () => setParams({ open: isOpen ? "" : idOf(match) });
   return useMemo(
@@ -171,9 +180,17 @@ export function RecordRow({ topic, match, words, decoders, isOpen, onSend }) {
           ? size(match.valueBytes ?? 0)
           : html`<${FieldPreview} base64=${record.value} decoded=${record.decodedValue} bytes=${match.valueBytes}
         payload=${match.valuePayload} words=${words} decoder=${decoders.valueAs} nullLabel="null (tombstone)"/>`
-      }</td>
+      }${letter && html`<${LetterNote} ...${letter}/>`}</td>
     </tr>
     ${isOpen && html`<${Details} topic=${topic} match=${match} words=${words} decoders=${decoders} onSend=${onSend}/>`}`,
-    [words, isOpen, !record.decodedKey, !record.decodedValue, zone.isLocal, ...Object.values(decoders)],
+    [
+      words,
+      isOpen,
+      letter?.isResent,
+      !record.decodedKey,
+      !record.decodedValue,
+      zone.isLocal,
+      ...Object.values(decoders),
+    ],
   );
 }

@@ -1,24 +1,30 @@
 // The records tab of a topic: live records at the top, search results below, and the progress of the search.
 import { html, useEffect, useMemo, useRef, useState } from "./preact.js";
 import { isDenied, useLive, watch } from "./api.js";
-import { setParams, Time } from "./components.js";
+import { lazy, setParams, Time, useTimeOfInput } from "./components.js";
 import { chosenDecoders, DecoderChoice } from "./decoders.js";
+import { useDeadLetters } from "./letters.js";
 import { Unavailable } from "./offsets.js";
 import { ModeHint, parseQuery, QueryForm, queryKey } from "./query.js";
 import { idOf, RecordRow } from "./record.js";
 import { mergeMatches, RecordSearch, toMatch, UNDECODED_NOTE } from "./search.js";
-import { Export } from "./export.js";
-import { DeleteRecords } from "./purge.js";
-import { Resend } from "./resend.js";
-import { Send } from "./send.js";
 import { OpenTransactions } from "./transactions.js";
 import { addCounts, hasUnsearched, Unevaluated } from "./unevaluated.js";
 import { count, exactTime, size, timeOrDate } from "./format.js";
 import { ActionButton } from "./permissions.js";
 
+const DeleteRecords = lazy(() => import("./purge.js"), "DeleteRecords");
+const Export = lazy(() => import("./export.js"), "Export");
+const Resend = lazy(() => import("./resend.js"), "Resend");
+const ResendDeadLetters = lazy(() => import("./deadletters.js"), "ResendDeadLetters");
+const Send = lazy(() => import("./send.js"), "Send");
+
 const PAGE_SIZE = 50;
 const MAX_LIVE_RECORDS = 200;
 const TYPING_PAUSE_MS = 400;
+
+// Longer than the interval between two events of the stream.
+const BURST_END_MS = 1500;
 
 // Searches for one page of matches, and starts over when an argument changes. `more` resumes a stopped search, or
 // adds a page. `endAt` repeats the search so that it ends at the given offsets.
@@ -77,10 +83,12 @@ const withWaitingShown = state => ({
 
 // Collects the records that arrive while the page is open. They are held back while the user has scrolled down or the
 // focus is in the table. The result's `startOffsets` are the offsets, by partition number, at which the stream began.
-function useLiveRecords(query, partition, isLive, attempt) {
+// An event has only the first records of a burst, so `reload` is called to list the newest ones when the burst ends.
+function useLiveRecords(query, partition, isLive, attempt, reload) {
   const { topic, mode, filter } = query;
   const [state, setState] = useState(NO_ARRIVALS);
   const table = useRef();
+  const burstTimer = useRef();
   const isReading = () => scrollY > 60 || table.current?.contains(document.activeElement);
   const settle = () => setState(previous => (previous.waiting.length ? withWaitingShown(previous) : previous));
   useEffect(() => setState(NO_ARRIVALS), [queryKey(query), attempt]);
@@ -89,7 +97,10 @@ function useLiveRecords(query, partition, isLive, attempt) {
     if (isLive) setState(NO_ARRIVALS);
     else settle();
     watch(isLive ? { topic, partition, mode, filter } : {});
-    return () => watch();
+    return () => {
+      clearTimeout(burstTimer.current);
+      watch();
+    };
   }, [queryKey(query), isLive, attempt]);
   useLive((name, data) => {
     if (name === "positions") {
@@ -104,6 +115,10 @@ function useLiveRecords(query, partition, isLive, attempt) {
         (found.records || []).map(each => toMatch(partition, each)).reverse();
       const arrived = mergeMatches(data.partitions.map(newestFirst));
       const mustWait = isReading();
+      if (data.more > 0) {
+        clearTimeout(burstTimer.current);
+        burstTimer.current = setTimeout(() => isReading() || reload(), BURST_END_MS);
+      }
       setState(previous => {
         const waiting = [...arrived, ...previous.waiting].slice(0, MAX_LIVE_RECORDS);
         const next = {
@@ -152,6 +167,7 @@ function LiveStatus({ arrivals, isLive, canBeLive, onReload, children }) {
       ${" "}to show them.`;
   return html`<p class="note row">
     <button data-live aria-pressed=${String(isLive)} disabled=${!canBeLive}
+      title=${canBeLive ? "" : "The live view needs a valid query that lists the newest records first."}
       onClick=${() => setParams({ live: isLive ? "off" : "" })}>Live</button>
     <span role="status">${error || status}${dropped ? `, ${count(dropped)} more not shown` : ""}
       ${skipped ? `, ${count(skipped)} not searched because the filter is too slow` : ""}</span>
@@ -188,13 +204,22 @@ function SearchStatus({ search, shown, hasGaps, emptyText }) {
     </p>`;
 }
 
-export function Records({ name, partitions, values }) {
+// Returns why no records can be deleted from a topic with these configs, or undefined.
+function deletionProblem(configs = []) {
+  const policy = configs.find(each => each.name === "cleanup.policy")?.value ?? "delete";
+  if (policy.includes("delete")) return undefined;
+  return "Records cannot be deleted while the topic's cleanup.policy is compact. To delete a key, produce a tombstone.";
+}
+
+// `topic` is the API's TopicDescription, or undefined while it is loading.
+export function Records({ name, topic, values }) {
+  const partitions = topic?.partitions.length ?? 0;
   const { partition = "", from = "", at = "", open = "" } = values;
   const [dialog, setDialog] = useState();
   const [attempt, setAttempt] = useState(0);
   const reload = () => setAttempt(n => n + 1);
   const close = () => setDialog();
-  const query = parseQuery(name, partitions, values);
+  const query = parseQuery(name, partitions, values, useTimeOfInput(at));
   const decoders = chosenDecoders(values);
   const search = useSearch(query, attempt);
   const { finder } = search;
@@ -203,22 +228,33 @@ export function Records({ name, partitions, values }) {
   const isValid = !!finder && !problem;
   const canBeLive = !from && !query.isOldestFirst && !query.problem && (!rejected || isDenied(rejected));
   const isLive = canBeLive && values.live !== "off";
-  const arrivals = useLiveRecords(query, partition, isLive && partitions > 0, attempt);
+  const arrivals = useLiveRecords(query, partition, isLive && partitions > 0, attempt, reload);
   useCommonBoundary(search, arrivals.startOffsets);
   const filterCounts = addCounts(finder?.filterCounts, arrivals.filterCounts);
   const seen = new Set();
   const rows = [...arrivals.shown, ...search.matches].filter(each => !seen.has(idOf(each)) && seen.add(idOf(each)));
+  const letters = useDeadLetters({ name, id: topic?.id }, rows);
+  const loading = !topic && "The topic is still loading.";
+  const queryProblem = problem || loading;
+  // Until there are rows, it is unknown whether they are dead letters, which only their group may re-send.
+  const resendProblem = queryProblem || (search.isBusy && !rows.length && "The search has not found a record yet.");
+  const closeLetters = () => {
+    close();
+    letters.refresh();
+  };
   const words = query.mode === "words" ? query.filter : "";
   const isLinkToRecord = from === "offset" && open === `${partition}:${at}` && !query.filter;
   const isSearched = isValid && !finder.failures.length && (rows.length > 0 || finder.isEnded);
   return html`<section class="panel">
     <${QueryForm} values=${values} partitionCount=${partitions}><${DecoderChoice} decoders=${decoders}/></>
     <${LiveStatus} arrivals=${arrivals} isLive=${isLive} canBeLive=${canBeLive} onReload=${reload}>
-      <span class="row push wide-only">
-        <${ActionButton} action="READ_RECORDS" disabled=${!isValid} onClick=${() => setDialog("export")}>Export…</>
+      <span class="row push">
+        <${ActionButton} action="READ_RECORDS" problem=${queryProblem} onClick=${() => setDialog("export")}>Export…</>
         <${ActionButton} action="PRODUCE_RECORDS" onClick=${() => setDialog({})}>Produce…</>
-        <${ActionButton} action="RESEND_RECORDS" disabled=${!isValid} onClick=${() => setDialog("resend")}>Re-send…</>
-        <${ActionButton} action="DELETE_RECORDS" onClick=${() => setDialog("delete")}>Delete…</>
+        <${ActionButton} action="RESEND_RECORDS" problem=${resendProblem}
+          onClick=${() => setDialog(letters.groups.length ? "letters" : "resend")}>Re-send…</>
+        <${ActionButton} action="DELETE_RECORDS" problem=${loading || deletionProblem(topic.configs)}
+          onClick=${() => setDialog("delete")}>Delete…</>
       </span>
     </>
     <${ModeHint} query=${query}/>
@@ -249,7 +285,7 @@ export function Records({ name, partitions, values }) {
       </tr></thead>
       <tbody key=${attempt}>${rows.map(
         match => html`<${RecordRow} key=${idOf(match)} topic=${name} match=${match} words=${words}
-        decoders=${decoders} isOpen=${open === idOf(match)} onSend=${setDialog}/>`,
+        decoders=${decoders} letter=${letters.letterOf(match)} isOpen=${open === idOf(match)} onSend=${setDialog}/>`,
       )}</tbody>
     </table>
     ${
@@ -259,10 +295,15 @@ export function Records({ name, partitions, values }) {
       emptyText=${query.filter ? "No records match." : from ? "No records in this range." : "No records yet."}/>`
     }
     ${dialog === "export" && finder && html`<${Export} query=${query} decoders=${decoders} onClose=${close}/>`}
-    ${dialog === "resend" && finder && html`<${Resend} query=${query} onClose=${close}/>`}
+    ${dialog === "resend" && finder && html`<${Resend} query=${query} topicId=${topic.id} onClose=${close}/>`}
+    ${
+      dialog === "letters" &&
+      html`<${ResendDeadLetters} groups=${letters.groups} onClose=${closeLetters}>
+        <p>The filter and the range of the list do not apply.</p></>`
+    }
     ${
       dialog === "delete" &&
-      html`<${DeleteRecords} name=${name} partitions=${partitions} partition=${partition} filter=${values.q}
+      html`<${DeleteRecords} topic=${topic} partition=${partition} filter=${values.q}
       onDeleted=${reload} onClose=${close}/>`
     }
     ${

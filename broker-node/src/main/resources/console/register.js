@@ -1,8 +1,9 @@
 // The dialog that registers a schema, or only checks its compatibility.
 import { html, useState } from "./preact.js";
 import { call } from "./api.js";
-import { Dialog, KEEP_OPEN, link, Scroller } from "./components.js";
-import { commandLine, commandOption, shellQuote } from "./format.js";
+import { link, Scroller } from "./components.js";
+import { Dialog } from "./dialog.js";
+import { commandLine, commandOption, plural, shellQuote } from "./format.js";
 import { useDenial } from "./permissions.js";
 import { parsePositive, SCHEMA_TYPES, topicOfSubject } from "./schema.js";
 import { indented } from "./text.js";
@@ -28,20 +29,23 @@ function schemaCommand(verb, { subject, definition: { type, text, references } }
   return `printf %s ${shellQuote(text)} | ${command}`;
 }
 
-const findIncompatibilities = async request =>
-  (await call("SchemaService/CheckSchemaCompatibility", request)).incompatibilities ?? [];
+const check = (request, signal) => call("SchemaService/CheckSchemaCompatibility", request, signal);
 
-// Registers a schema and opens its version. If the schema is incompatible, returns the reasons instead.
+const verdictOf = response => ({ note: html`<${Verdict} ...${response}/>` });
+
+// Registers a schema and opens its version. If the schema is incompatible, shows the reasons instead.
 async function register(request) {
   try {
-    const { version } = await call("SchemaService/RegisterSchema", request);
-    location.hash = link("subject", { name: version.subject, version: version.version });
-    return undefined;
+    const { subject, version } = (await call("SchemaService/RegisterSchema", request)).version;
+    return {
+      notice: `The schema is version ${version} of ${subject}.`,
+      url: link("subject", { name: subject, version }),
+    };
   } catch (error) {
     // The error has the reasons only as text, which may be truncated.
-    const found = error.reason === "INCOMPATIBLE_SCHEMA" ? await findIncompatibilities(request).catch(() => []) : [];
-    if (!found.length) throw error;
-    return found;
+    const response = error.reason === "INCOMPATIBLE_SCHEMA" ? await check(request).catch(() => ({})) : {};
+    if (!response.incompatibilities) throw error;
+    return verdictOf(response);
   }
 }
 
@@ -52,9 +56,11 @@ const toFinding = ({ version, path, rule, message, remedy }) => html`<li><dl>
   <dt>Advice</dt><dd>${remedy}</dd>
 </dl></li>`;
 
-const Verdict = ({ incompatibilities }) =>
+const Verdict = ({ incompatibilities = [], truncated }) =>
   incompatibilities.length
-    ? html`<p data-status="broken" role="alert">The schema is incompatible and was not registered.</p>
+    ? html`<p data-status="broken" role="alert">The schema is incompatible and was not registered.${" "}
+        It has ${truncated && "at least "}${plural(incompatibilities.length, "problem")}.
+        ${truncated && " Correct these to see any others."}</p>
       <div><${Scroller} label="Incompatibilities"><ol class="findings">${incompatibilities.map(toFinding)}</ol></></div>`
     : html`<p data-status="healthy" role="status">
       The subject's compatibility level allows this schema. It was not registered.</p>`;
@@ -73,28 +79,25 @@ function initialForm(subject, { type = "SCHEMA_TYPE_AVRO", text = "", references
 export function RegisterSchema({ fixedSubject = "", base = {}, startsAsCheck = false, onClose }) {
   const [form, setForm] = useState(() => initialForm(fixedSubject, base));
   const [isCheck, setCheck] = useState(startsAsCheck);
-  const [result, setResult] = useState();
   const subject = fixedSubject || form.subject.trim();
   const denial = useDenial("REGISTER_SCHEMAS", { topic: topicOfSubject(subject) });
   const references = parseReferences(form.references);
   const request = { subject, definition: { type: form.type, text: form.text, references } };
-  const isReady = !!(subject && form.text.trim() && references);
+  const invalid =
+    (!subject && "Enter a subject.") ||
+    (!form.text.trim() && "Enter a schema.") ||
+    (!references && "Enter each reference as in shop.Money=money:1.");
   const field = name => ({
     name,
     value: form[name],
     spellcheck: false,
     onInput: e => setForm({ ...form, [name]: e.target.value }),
   });
-  const run = async () => {
-    setResult();
-    const incompatibilities = await (isCheck ? findIncompatibilities : register)(request);
-    if (!incompatibilities) return undefined;
-    setResult({ form, incompatibilities });
-    return KEEP_OPEN;
-  };
+  const run = ({ signal }) => (isCheck ? check(request, signal).then(verdictOf) : register(request));
   return html`<${Dialog} title=${fixedSubject ? `New version of ${subject}` : "New schema"}
-      action=${isCheck ? "Check compatibility" : "Register"} isReady=${isReady} denial=${!isCheck && denial}
-      command=${isReady && schemaCommand(isCheck ? "check" : "register", request)} run=${run} onClose=${onClose}>
+      action=${isCheck ? "Check compatibility" : "Register"} stop=${isCheck && "Stop"}
+      problem=${(!isCheck && denial) || invalid}
+      command=${!invalid && schemaCommand(isCheck ? "check" : "register", request)} run=${run} onClose=${onClose}>
     ${
       !fixedSubject &&
       html`<label>Subject <small>usually a topic's name with -key or -value</small>
@@ -110,8 +113,9 @@ export function RegisterSchema({ fixedSubject = "", base = {}, startsAsCheck = f
     <label>Schema <textarea class="mono" rows="10" ...${field("text")}></textarea></label>
     <label>References <small>one NAME=SUBJECT:VERSION in each line</small>
       <textarea class="mono" rows="2" ...${field("references")}></textarea></label>
-    ${!references && html`<p data-status="degraded">Enter each reference as in shop.Money=money:1.</p>`}
-    ${(base.metadataJson || base.ruleSetJson) && html`<p class="muted">The metadata and the rule set are not copied.</p>`}
-    ${result?.form === form && html`<${Verdict} incompatibilities=${result.incompatibilities}/>`}
+    ${
+      (base.metadataJson || base.ruleSetJson) &&
+      html`<p class="muted">A new version inherits the metadata and the rule set of the latest version.</p>`
+    }
   </>`;
 }

@@ -1,8 +1,9 @@
 // The dialogs that change the settings of the schema registry and delete versions.
 import { html, useState } from "./preact.js";
 import { call } from "./api.js";
-import { Dialog, setParams } from "./components.js";
-import { commandLine, commandOption } from "./format.js";
+import { link } from "./components.js";
+import { Dialog } from "./dialog.js";
+import { commandLine, commandOption, plural } from "./format.js";
 import { settingName } from "./schema.js";
 
 const LEVELS = {
@@ -67,6 +68,12 @@ export function ChangeSchemaSettings({ subject, settings, onClose }) {
   const own = settings?.own ?? {};
   const valueOf = name => edits[name] ?? settingName(own[name]);
   const { request, options } = settingsChange(own, valueOf);
+  const target = subject || "the schema registry";
+  const problem = (!settings && "The current settings are unknown.") || (!options.length && "Change a setting.");
+  const run = async () => {
+    await call("SchemaService/AlterSchemaSettings", { subject, ...request });
+    return { notice: `Changed the settings of ${target}.` };
+  };
   const toChoice = ({ name, label, values }) => html`
     <label class="row">${label}
       <select name=${name} value=${valueOf(name)} onChange=${e => setEdits({ ...edits, [name]: e.target.value })}>
@@ -74,14 +81,9 @@ export function ChangeSchemaSettings({ subject, settings, onClose }) {
         ${Object.keys(values).map(value => html`<option value=${value}>${value}</option>`)}
       </select></label>
     ${valueOf(name) && html`<p class="muted">${values[valueOf(name)]}</p>`}`;
-  return html`<${Dialog} title="Settings of ${subject || "the schema registry"}" action="Apply"
-      isReady=${!!settings && options.length > 0} command=${commandLine("weir schema config", subject || [], ...options)}
-      run=${() => call("SchemaService/AlterSchemaSettings", { subject, ...request })} onClose=${onClose}>
-    ${
-      settings
-        ? html`<p>In effect: ${settingsText(settings)}</p>${SETTINGS.map(toChoice)}`
-        : html`<p data-status="unknown">The current settings are unknown.</p>`
-    }
+  return html`<${Dialog} title="Settings of ${target}" action="Apply" problem=${problem}
+      command=${commandLine("weir schema config", subject || [], ...options)} run=${run} onClose=${onClose}>
+    ${settings && html`<p>In effect: ${settingsText(settings)}</p>${SETTINGS.map(toChoice)}`}
     ${
       request.clearConfig &&
       own.extraJson &&
@@ -114,11 +116,15 @@ export function DeleteVersions({ subject, summary, version, onClose }) {
     Boolean,
   );
   const run = async () => {
-    await call("SchemaService/DeleteSchemaVersions", { subject, ...selection, permanent });
-    setParams({ version: permanent ? "" : selection.version, from: "" });
+    const { versions = [] } = await call("SchemaService/DeleteSchemaVersions", { subject, ...selection, permanent });
+    return {
+      notice: `Deleted ${plural(versions.length, "version")} of ${subject}${permanent ? " permanently" : ""}.`,
+      url: link("subject", { name: subject, version: permanent ? "" : selection.version }),
+    };
   };
   return html`<${Dialog} title=${title} action="Delete ${label}${permanent ? " permanently" : ""}" isDestructive
-      isReady=${!permanent || typed === subject} command=${commandLine("weir schema delete", subject, ...options)}
+      problem=${permanent && typed !== subject && "Type the subject's name to confirm."}
+      command=${commandLine("weir schema delete", subject, ...options)}
       run=${run} onClose=${onClose}>
     <label class="row">Delete <select value=${choice} onChange=${e => setChoice(e.target.value)}>
       ${Object.entries(choices).map(([name, each]) => html`<option value=${name}>${each.label}</option>`)}

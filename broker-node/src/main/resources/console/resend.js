@@ -1,9 +1,10 @@
 // The dialog that copies the records that the Records tab selects to another topic. The node copies them in bounded
 // steps, so no record passes through the browser. Stopping takes effect before the next step.
-import { html, useEffect, useRef, useState } from "./preact.js";
+import { html, useEffect, useState } from "./preact.js";
 import { call, post, useCall } from "./api.js";
-import { Bar, Dialog, link, KEEP_OPEN } from "./components.js";
-import { clamp, formatList, Unavailable, useOffsets } from "./offsets.js";
+import { Bar, link } from "./components.js";
+import { Dialog } from "./dialog.js";
+import { clamp, formatList, LOOKING_UP, Unavailable, useOffsets } from "./offsets.js";
 import { MODES, QuerySummary } from "./query.js";
 import { addCounts, hasUnsearched, Unevaluated } from "./unevaluated.js";
 import { commandLine, isoTime, plural, shellQuote } from "./format.js";
@@ -12,7 +13,7 @@ import { useDenial } from "./permissions.js";
 const sum = (tasks, pick) => tasks.reduce((n, task) => n + Number(pick(task)), 0);
 const totalCounts = tasks => tasks.reduce((counts, task) => addCounts(counts, task.filterCounts), {});
 
-// One task per partition: offsets from `next` up to `end` remain to be read.
+// One task per range: offsets from `next` up to `end` remain to be read.
 const toTasks = rows =>
   rows.map(({ partition, start, end }) => ({
     partition,
@@ -45,7 +46,7 @@ async function step(request, task) {
   }
 }
 
-// Processes the partitions in turn, each until its first failure. Without a target, it only counts the matches.
+// Processes the ranges in turn, each until its first failure. Without a target, it only counts the matches.
 async function runTasks(request, tasks, signal, onProgress) {
   for (const task of tasks) {
     while (task.next < task.end && !task.error && !signal.aborted) {
@@ -92,91 +93,113 @@ function useCount(request, rows, isEnabled) {
   };
 }
 
-// Returns the commands that do the remaining work of `tasks`. Each partition has its own command with explicit offsets,
-// because a command without them would also send the records that arrive later.
-function commands({ topic, mode, filter, sinceMs, untilMs }, target, tasks) {
+// Returns the ranges that `tasks` have not sent: each run of failed offsets, and the offsets that were not read. The two
+// stay apart, so that a record that always fails does not hold back the others.
+function unsentRanges(tasks) {
+  return tasks.flatMap(({ partition, failedOffsets, next, end }) => {
+    const ranges = [];
+    for (const offset of failedOffsets.map(BigInt)) {
+      if (ranges.at(-1)?.end === offset) ranges.at(-1).end++;
+      else ranges.push({ partition, start: offset, end: offset + 1n });
+    }
+    return next < end ? [...ranges, { partition, start: next, end }] : ranges;
+  });
+}
+
+// Returns the commands that send `ranges`. Each has explicit offsets, because a command without them would also send the
+// records that arrive later.
+function commands({ topic, mode, filter, sinceMs, untilMs }, target, ranges) {
   const common = [
     // With "=", a filter that begins with "-" or "@" is not taken for an option or an argument file.
     filter && `${MODES.get(mode).option}=${shellQuote(filter)}`,
     sinceMs !== undefined && `--from-timestamp ${isoTime(sinceMs)}`,
     untilMs !== undefined && `--before-timestamp ${isoTime(untilMs + 1)}`,
   ].filter(Boolean);
-  return tasks
-    .filter(task => task.next < task.end)
-    .map(task => `--partition ${task.partition} --from ${task.next} --before ${task.end}`)
+  return ranges
+    .filter(({ start, end }) => start < end)
+    .map(({ partition, start, end }) => `--partition ${partition} --from ${start} --before ${end}`)
     .map(range => commandLine("weir topic resend", [topic, target], ...common, range))
     .join("\n");
 }
 
-function Outcome({ tasks, isRunning, isPartial, target, query }) {
-  const failed = tasks.filter(task => task.error);
-  const remaining = tasks.filter(task => task.next < task.end);
-  const filterCounts = totalCounts(tasks);
-  const sentRecords = sum(tasks, task => task.sent);
-  const sent = html`<b>${plural(sentRecords, "record")}</b>`;
-  const to = html`<a class="inline" href=${link("topic", { name: target, tab: "records" })}>${target}</a>`;
-  if (isRunning) {
-    const totalOffsets = sum(tasks, task => task.end - task.start);
-    const share = sum(tasks, task => task.next - task.start) / Math.max(1, totalOffsets);
-    return html`<p role="status">Sent ${sent} so far, ${Math.floor(share * 100)} % read.</p><${Bar} share=${share}/>`;
-  }
-  const isIncomplete = isPartial || failed.length || remaining.length || hasUnsearched(filterCounts);
-  return html`
-    <p role="status">${isIncomplete ? "Incomplete: sent" : "Sent"} ${sent} to ${to}.</p>
-    <${Unevaluated} counts=${filterCounts}/>
-    ${failed.map(
-      task => html`<p data-status="broken" role="alert" key=${task.partition}>
-      Partition ${task.partition}${task.failedOffsets.length ? `, offset ${formatList(task.failedOffsets)}` : ""}
-      ${`: ${task.error.message}`}</p>`,
-    )}
-    ${
-      remaining.length > 0 &&
-      html`<p>To send the records that were not read yet:</p>
-      <pre class="cmd" tabindex="0">${commands(query, target, tasks)}</pre>`
-    }`;
+const sentText = tasks => {
+  const sent = sum(tasks, task => task.sent);
+  return html`<b>${plural(sent, "record")}</b>`;
+};
+
+// `earlier` are the tasks of the previous attempts.
+function ResendProgress({ earlier, tasks }) {
+  const totalOffsets = sum(tasks, task => task.end - task.start);
+  const share = sum(tasks, task => task.next - task.start) / Math.max(1, totalOffsets);
+  return html`<p>Sent ${sentText([...earlier, ...tasks])} so far, ${Math.floor(share * 100)} % read.</p>
+    <${Bar} share=${share}/>`;
 }
 
-export function Resend({ query: currentQuery, onClose }) {
+function PartitionFailure({ partition, tasks }) {
+  const offsets = tasks.flatMap(task => task.failedOffsets);
+  return html`<p data-status="broken" role="alert">
+    Partition ${partition}${offsets.length ? `, offset ${formatList(offsets)}` : ""}${`: ${tasks[0].error.message}`}</p>`;
+}
+
+function ResendAccount({ earlier, tasks, excluded, target }) {
+  const all = [...earlier, ...tasks];
+  const failed = Map.groupBy(
+    tasks.filter(task => task.error),
+    task => task.partition,
+  );
+  const filterCounts = totalCounts(all);
+  const isIncomplete = excluded.length || failed.size || unsentRanges(tasks).length || hasUnsearched(filterCounts);
+  const to = html`<a class="inline" href=${link("topic", { name: target, tab: "records" })}>${target}</a>`;
+  return html`
+    <p role="status">${isIncomplete ? "Incomplete: sent" : "Sent"} ${sentText(all)} to ${to}.</p>
+    <${Unevaluated} counts=${filterCounts}/>
+    ${[...failed].map(([partition, own]) => html`<${PartitionFailure} partition=${partition} tasks=${own}/>`)}
+    <${Unavailable} failures=${excluded} effect="excluded"/>`;
+}
+
+export function Resend({ query: currentQuery, topicId, onClose }) {
   // The count, the commands and the job must agree, even if the topic gains partitions while the dialog is open.
   const [query] = useState(currentQuery);
   const { topic: name, mode, filter, sinceMs, untilMs } = query;
-  const request = { topic: name, mode, filter, sinceMs, untilMs };
+  const request = { topic: name, topicId, mode, filter, sinceMs, untilMs };
   const [typed, setTyped] = useState("");
-  const [job, setJob] = useState();
-  const controller = useRef(new AbortController()).current;
+  // Once sending has begun, `tasks` are those of the last attempt, and `earlier` those of the attempts before it.
+  const [sending, setSending] = useState();
   const target = typed.trim();
   const denial = useDenial("PRODUCE_RECORDS", { topic: target });
   const topics = useCall("ClusterStatusService/SearchTopics", { nameContains: target, max: 20 }, 0).data?.topics || [];
   const offsets = useRanges(query);
   const { rows } = offsets;
-  const counted = useCount(request, rows, !job);
-  // Leaving the page must stop the job too.
-  useEffect(() => () => controller.abort(), []);
+  const counted = useCount(request, rows, !sending);
+  const rest = sending?.tasks && unsentRanges(sending.tasks);
 
-  const run = async () => {
+  const run = async ({ signal, report }) => {
     // Fails in the dialog, before anything is sent, if the target does not exist.
-    await call("MetadataService/DescribeTopic", { topic: { name: target } });
-    const tasks = toTasks(rows);
-    const report = () => setJob({ tasks, isRunning: true });
-    report();
-    await runTasks({ ...request, target }, tasks, controller.signal, report);
-    setJob({ tasks });
-    return KEEP_OPEN;
+    await call("MetadataService/DescribeTopic", { topic: { name: target } }, signal);
+    const attempt = { earlier: rest ? [...sending.earlier, ...sending.tasks] : [], tasks: toTasks(rest ?? rows) };
+    setSending(sending ?? {});
+    const onProgress = () => report(html`<${ResendProgress} ...${attempt}/>`);
+    onProgress();
+    await runTasks({ ...request, target }, attempt.tasks, signal, onProgress);
+    const account = html`<${ResendAccount} ...${attempt} excluded=${offsets.failures} target=${target}/>`;
+    setSending(attempt);
+    return unsentRanges(attempt.tasks).length ? { note: account } : { result: account };
   };
 
-  const title = `Re-send records of ${name}`;
-  const unavailable = html`<${Unavailable} failures=${offsets.failures} effect="excluded"/>`;
-  if (job) {
-    return html`<${Dialog} title=${title} close="Close" onClose=${onClose}
-        onStop=${job.isRunning ? () => controller.abort() : undefined}>
-      <${Outcome} ...${job} isPartial=${offsets.failures.length > 0} target=${target} query=${query}/>
-      ${unavailable}
-    </>`;
+  const dialog = { title: `Re-send records of ${name}`, stop: "Stop", run, onClose };
+  if (rest) {
+    return html`<${Dialog} ...${dialog} action="Send the rest" problem=${denial} command=${commands(query, target, rest)}>
+      <p>“Send the rest” and the command send only the records that have failed or were not read.</p></>`;
   }
-  const command = rows && commands(query, target || "TARGET", toTasks(rows));
   const isCountExact = counted.isComplete && !offsets.failures?.length;
-  const isReady = !!rows?.length && !!target && target !== name && !(counted.isComplete && !counted.matched);
-  return html`<${Dialog} title=${title} isReady=${isReady} denial=${denial} command=${command} run=${run} onClose=${onClose}
+  const problem =
+    denial ||
+    (!rows && LOOKING_UP) ||
+    (!rows.length && "No partition is available.") ||
+    (counted.isComplete && !counted.matched && "There are no records to send.") ||
+    (!target && "Enter the target topic.") ||
+    (target === name && `Choose a topic other than ${name}.`);
+  return html`<${Dialog} ...${dialog} problem=${problem} command=${rows && commands(query, target || "TARGET", rows)}
       action=${counted.isComplete ? `Send ${plural(counted.matched, "record")}` : "Send all matches"}>
     <${QuerySummary} query=${query}/>
     <label>Target topic
@@ -184,11 +207,10 @@ export function Resend({ query: currentQuery, onClose }) {
     <datalist id="targets">
       ${topics.filter(each => each.name !== name).map(each => html`<option value=${each.name}/>`)}
     </datalist>
-    ${target === name && html`<p data-status="degraded">Choose a topic other than ${name}.</p>`}
     <p role="status">${isCountExact ? "Found" : counted.isFinished ? "Found at least" : "Counting, so far"}
       ${" "}<b>${plural(counted.matched, "record")}</b>.</p>
     <${Unevaluated} counts=${counted.filterCounts}/>
-    ${unavailable}
+    <${Unavailable} failures=${offsets.failures} effect="excluded"/>
     <${Unavailable} failures=${counted.failures} effect="not counted"/>
     <p class="muted">Keys, values and headers are copied unchanged, in the order of each partition, with new
       timestamps. The key selects the target partition. The records also stay in ${name}.</p>

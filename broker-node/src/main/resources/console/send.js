@@ -1,9 +1,10 @@
 // The dialog that produces one record, either a new one or a copy. Unedited fields of a copy keep their exact bytes.
 import { html, useState } from "./preact.js";
 import { call } from "./api.js";
-import { Dialog, KEEP_OPEN } from "./components.js";
 import { fromBase64, textOf, toBase64, toBytes } from "./bytes.js";
+import { Dialog } from "./dialog.js";
 import { commandLine, commandOption, shellQuote } from "./format.js";
+import { firstLineEnding, withLineEndings, withLineFeeds } from "./lines.js";
 import { parsePositive } from "./schema.js";
 
 // Operating systems limit the size of arguments. Larger data reaches the command through a pipe or a here-document.
@@ -11,12 +12,15 @@ const MAX_ARGUMENT_CHARS = 20000;
 const EMPTY_TEXT = { kind: "text", text: "" };
 
 // Returns the initial state of a field: text, Base64 for binary data, or null.
-const initialField = value =>
-  value === undefined
-    ? { kind: "none", text: "" }
-    : textOf(fromBase64(value)) === undefined
-      ? { kind: "bytes", text: value }
-      : { kind: "text", text: textOf(fromBase64(value)) };
+function initialField(value) {
+  if (value === undefined) return { kind: "none", text: "" };
+  const text = textOf(fromBase64(value));
+  return text === undefined
+    ? { kind: "bytes", text: value }
+    : { kind: "text", text, lineEnding: firstLineEnding(text) };
+}
+
+const withInput = (field, input) => ({ ...field, text: withLineEndings(field.text, input, field.lineEnding ?? "\n") });
 
 // Returns the bytes of a field as Base64, or undefined for null. Throws if the field has invalid Base64.
 const encoded = ({ kind, text }) =>
@@ -123,8 +127,8 @@ const Field = ({ label, field, onChange, rows = 1, nullLabel = "null", children 
   </select>
   ${
     field.kind !== "none" &&
-    html`<textarea class="mono" rows=${rows} aria-label=${label} spellcheck="false" value=${field.text}
-    onInput=${e => onChange({ ...field, text: e.target.value })}></textarea>`
+    html`<textarea class="mono" rows=${rows} aria-label=${label} spellcheck="false" value=${withLineFeeds(field.text)}
+    onInput=${e => onChange(withInput(field, e.target.value))}></textarea>`
   }
 </label>`;
 
@@ -146,8 +150,7 @@ function RecordField({ stored, json, onChange, ...props }) {
     <input aria-label="${label} ${description}" placeholder=${hint} size="16"
       value=${field[name] ?? ""} onInput=${e => onChange({ ...field, [name]: e.target.value })}/></label>`;
   return html`<${Field} ...${props} onChange=${change}><option value="schema">JSON, with a schema</option></>
-    ${field.kind === "schema" && html`<div class="row">${SELECTOR_INPUTS.map(toInput)}</div>`}
-    ${!hasValidSelector(field) && html`<p data-status="degraded">Enter a subject, and a positive version or none.</p>`}`;
+    ${field.kind === "schema" && html`<div class="row">${SELECTOR_INPUTS.map(toInput)}</div>`}`;
 }
 
 const Header = ({ header, onChange, onRemove }) => html`
@@ -173,27 +176,29 @@ export function Send({ topic, record, partitions, onClose }) {
     (record.headers || []).map(each => ({ name: each.key || "", field: initialField(each.value) })),
   );
   const [partition, setPartition] = useState("");
-  const [sent, setSent] = useState();
+  const [hasSent, setSent] = useState(false);
   const selectors = { keySchema: selectorOf(key), valueSchema: selectorOf(value) };
   // A copied header that names a schema would take precedence over the id in the newly encoded field.
   const replaced = [selectors.keySchema && "__key_schema_id", selectors.valueSchema && "__value_schema_id"];
   const isReplaced = header => replaced.includes(header.name);
   const editedHeaders = headers.filter(each => each !== BLANK_HEADER && !isReplaced(each));
   const edited = toRecord(key, value, editedHeaders);
-  const isReady = !!edited && [key, value].every(hasValidSelector);
-  const command = isReady && produceCommand(topic, partition, edited, selectors);
+  const problem =
+    (!edited && "A field is not valid Base64. Correct it, or change its format.") ||
+    (![key, value].every(hasValidSelector) && "Enter a subject, and a positive version or none.");
+  const command = !problem && produceCommand(topic, partition, edited, selectors);
   const run = async () => {
     const response = await call("ProduceService/Append", {
       topic: { name: topic },
       partition: partition === "" ? undefined : Number(partition),
       records: { records: [await withSchemas(edited, selectors)] },
     });
-    setSent(response.positions?.[0] || {});
-    return KEEP_OPEN;
+    const { partition: written = 0, offset = 0 } = response.positions?.[0] ?? {};
+    setSent(true);
+    return { note: `Written to partition ${written} at offset ${offset}.` };
   };
   return html`<${Dialog} title=${isNew ? `Produce to ${topic}` : `Send the record at offset ${record.offset} again`}
-      action=${sent ? "Produce again" : "Produce"} close=${sent ? "Close" : "Cancel"} isReady=${isReady}
-      isDone=${!!sent} command=${command} run=${run} onClose=${onClose}>
+      action=${hasSent ? "Produce again" : "Produce"} problem=${problem} command=${command} run=${run} onClose=${onClose}>
     <${RecordField} label="Key" field=${key} onChange=${setKey} stored=${record.key} json=${record.decodedKey?.json}/>
     <${RecordField} label="Value" field=${value} onChange=${setValue} rows="8" nullLabel="null (tombstone)"
       stored=${record.value} json=${record.decodedValue?.json}/>
@@ -209,7 +214,5 @@ export function Send({ topic, record, partitions, onClose }) {
       </select>
     </div>
     ${headers.some(isReplaced) && html`<p class="muted">The header that names the previous schema is not sent.</p>`}
-    ${!edited && html`<p data-status="degraded">A field is not valid Base64. Correct it, or change its format.</p>`}
-    ${sent && html`<p role="status">Written to partition ${sent.partition || 0} at offset ${sent.offset || 0}.</p>`}
   </>`;
 }

@@ -1,11 +1,14 @@
 // Dialogs that change a topic.
 import { html, useState } from "./preact.js";
 import { call, useCall } from "./api.js";
-import { Dialog, link, Scroller, KEEP_OPEN } from "./components.js";
-import { commandLine, commandOption, count, plural, shellQuote, size } from "./format.js";
+import { link, Scroller } from "./components.js";
+import { Dialog } from "./dialog.js";
+import { commandLine, count, plural, shellQuote, size, UNLIMITED } from "./format.js";
 import { isExact, lowerBound, measurementText } from "./measurement.js";
+import { formatList } from "./offsets.js";
+import { parseCount } from "./parse.js";
+import { expectedConfig, useShown } from "./shown.js";
 
-const UNLIMITED = new Set(["-1", "9223372036854775807"]);
 const isTime = name => /(^|[._])ms$/.test(name),
   isSize = name => /(^|[._])bytes$/.test(name);
 
@@ -30,7 +33,7 @@ export function configText({ name, value }) {
   if (!/^-?\d+$/.test(value)) return value || "none";
   if (name.endsWith("reassignment.min.free.bytes") && value === "-1") return "automatic";
   if (name.startsWith("local.retention.") && value === "-2") return `same as ${name.slice("local.".length)}`;
-  if ((isTime(name) || isSize(name)) && UNLIMITED.has(value)) return "no limit";
+  if ((isTime(name) || isSize(name)) && ["-1", UNLIMITED].includes(value)) return "no limit";
   return isTime(name) ? exactDuration(value) : isSize(name) ? size(value) : value;
 }
 
@@ -44,6 +47,7 @@ export const configSource = config => (SOURCES[config.source] || "default") + (c
 
 function defaultText({ name, defaultValue: value }) {
   const text = configText({ name, value });
+  if (value === UNLIMITED) return "The default is no limit.";
   return value && `The default is ${value}${text === value ? "" : `, ${text}`}.`;
 }
 
@@ -74,7 +78,8 @@ const DeletionPlan = ({ plan }) => html`
     Compaction keeps only the last record of each key.</p>`;
 
 // A change that deletes records takes two steps: the first shows the node's deletion plan, and the second confirms it.
-export function ChangeConfig({ name, configs, onClose }) {
+export function ChangeConfig({ name, topicId, configs: current, onClose }) {
+  const [configs, onOutdated] = useShown(current);
   const [key, setKey] = useState("retention.ms"),
     config = configs.find(each => each.name === key) || configs[0],
     [value, setValue] = useState(config.value || "");
@@ -90,20 +95,29 @@ export function ChangeConfig({ name, configs, onClose }) {
   const plan = preview?.command === command ? preview.plan : undefined;
   const run = async () => {
     const request = {
-      topic: { name },
+      topic: { id: topicId },
+      expectedConfigs: [expectedConfig(config, "TOPIC")],
       ...(isReset ? { removeConfigs: [key] } : { setConfigs: { [key]: value.trim() } }),
     };
     const { deletionPlan } = plan ? {} : await call("AdminService/AlterTopic", { ...request, validateOnly: true });
-    if (!deletionPlan) return call("AdminService/AlterTopic", { ...request, allowDeletion: !!plan });
-    setPreview({ command, plan: deletionPlan });
-    return KEEP_OPEN;
+    if (deletionPlan) {
+      setPreview({ command, plan: deletionPlan });
+      return {};
+    }
+    const applied = (await call("AdminService/AlterTopic", { ...request, allowDeletion: !!plan })).deletionPlan;
+    const change = isReset ? `Reset ${key} of ${name}.` : `Set ${key} of ${name} to ${shown}.`;
+    if (!applied) return { notice: change };
+    return { result: html`<p role="status">${change}</p><${DeletionPlan} plan=${applied}/>` };
   };
   const shown = configText({ name: key, value: value.trim() });
+  const problem =
+    !isReset &&
+    (value.trim() === "" ? "Enter a value." : value.trim() === config.value && "This is the current value.");
   // The key remounts the dialog when a plan appears, which moves the focus to "Cancel": pressing Enter twice
   // deletes nothing.
   return html`<${Dialog} key=${preview?.command} title=${`Change a config of ${name}`}
     action=${plan ? "Apply and delete records" : isReset ? "Reset to default" : "Apply"} isDestructive=${!!plan}
-      isReady=${isReset || (value.trim() !== config.value && value.trim() !== "")}
+      problem=${problem} onOutdated=${onOutdated}
         command=${plan ? commandLine("weir topic alter", name, option, "--yes") : command} run=${run}
         onClose=${onClose}>
     <label>Config <select value=${key} onChange=${e => choose(e.target.value)}>
@@ -117,27 +131,29 @@ export function ChangeConfig({ name, configs, onClose }) {
 }
 
 // The node refuses the change for a compacted topic with records. A second step then explains why, and confirms it.
-export function AddPartitions({ name, current, onClose }) {
-  const [total, setTotal] = useState(String(current * 2)),
-    isIncrease = /^\d{1,6}$/.test(total) && Number(total) > current;
+export function AddPartitions({ name, topicId, current, onClose }) {
+  const [text, setText] = useState(String(current * 2));
+  const { value: total, problem: invalid } = parseCount(text);
+  const problem = invalid || (total <= current && `Enter a number above ${count(current)}.`);
   const [isCompacted, setCompacted] = useState(false);
   const run = async () => {
-    const request = { topic: { name }, partitions: Number(total), ...(isCompacted && { allowKeyRemapping: true }) };
+    const request = { topic: { id: topicId }, partitions: total, ...(isCompacted && { allowKeyRemapping: true }) };
     try {
-      return await call("AdminService/AlterTopic", request);
+      await call("AdminService/AlterTopic", request);
+      return { notice: `Increased the partitions of ${name} to ${count(total)}.` };
     } catch (error) {
       if (isCompacted || error.reason !== "POLICY_VIOLATION") throw error;
       setCompacted(true);
-      return KEEP_OPEN;
+      return {};
     }
   };
-  const options = [commandOption("--partitions", total), ...(isCompacted ? ["--allow-key-remapping"] : [])],
-    action = isIncrease ? `Increase to ${total}` : "Increase";
+  const options = [`--partitions ${total ?? "N"}`, ...(isCompacted ? ["--allow-key-remapping"] : [])],
+    action = problem ? "Increase" : `Increase to ${count(total)}`;
   // The key remounts the dialog for the second step, which moves the focus to "Cancel".
   return html`<${Dialog} key=${String(isCompacted)} title=${`Add partitions to ${name}`}
-    action=${isCompacted ? `${action} anyway` : action} isDestructive=${isCompacted} isReady=${isIncrease}
+    action=${isCompacted ? `${action} anyway` : action} isDestructive=${isCompacted} problem=${problem}
     command=${commandLine("weir topic alter", name, ...options)} run=${run} onClose=${onClose}>
-    <label>Total partitions <input inputmode="numeric" value=${total} onInput=${e => setTotal(e.target.value.trim())}/>
+    <label>Total partitions <input inputmode="numeric" value=${text} onInput=${e => setText(e.target.value)}/>
       </label>
     <p>The topic has ${plural(current, "partition")}. Adding partitions changes which partition a key maps to,
       and cannot be undone.</p>
@@ -149,8 +165,10 @@ export function AddPartitions({ name, current, onClose }) {
   </>`;
 }
 
+const KEPT_FILES = "A node that is down keeps its files until 24 hours after it returns.";
+
 // `sizeBytes` and `written`, the write rate, are measurements.
-export function DeleteTopic({ name, sizeBytes, remoteBytes, written, onClose }) {
+export function DeleteTopic({ name, topicId, sizeBytes, remoteBytes, written, onClose }) {
   const [typed, setTyped] = useState(""),
     search = useCall("ClusterStatusService/SearchGroups", { topic: name, max: 200 }),
     groups = search.current?.groups || [];
@@ -171,14 +189,15 @@ export function DeleteTopic({ name, sizeBytes, remoteBytes, written, onClose }) 
       .join(" "),
     isUseUnknown = !isUsed && !(isExact(written) && hasAllConsumers);
   const run = async () => {
-    await call("AdminService/DeleteTopic", { topic: { name } });
-    location.hash = link("topics");
+    const { unavailableNodes } = await call("AdminService/DeleteTopic", { topic: { id: topicId } });
+    const kept = unavailableNodes ? ` Its files remain on node ${formatList(unavailableNodes)}. ${KEPT_FILES}` : "";
+    return { notice: `Deleted the topic ${name}.${kept}`, url: link("topics") };
   };
-  return html`<${Dialog} title=${`Delete ${name}?`} action=${`Delete ${name}`} isDestructive isReady=${typed === name}
+  return html`<${Dialog} title=${`Delete ${name}?`} action=${`Delete ${name}`} isDestructive
+    problem=${typed !== name && "Type the topic's name to confirm."}
     command=${commandLine("weir topic delete", name)} run=${run} onClose=${onClose}>
-    <p>
-      This immediately deletes ${measurementText(sizeBytes, size, "an unknown amount")} of records and cannot be undone.
-      </p>
+    <p>This deletes ${measurementText(sizeBytes, size, "an unknown amount")} of records and cannot be undone.${" "}
+      ${KEPT_FILES}</p>
     ${remoteBytes > 0 && html`<p>Its ${size(remoteBytes)} in tiered storage are deleted after a delay.</p>`}
     ${isUseUnknown && html`<p data-status="unknown">It is unknown whether the topic is in use.</p>`}
     ${

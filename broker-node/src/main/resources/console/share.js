@@ -53,17 +53,19 @@ function toProgress(state, nowMs) {
   const inProgress = acquired + delayed + archiving;
   const unfinished = available + blocked + inProgress;
   const lag = backlog ? Number(backlog.lag ?? 0) : unfinished;
+  const dead = Number(state.totalDeadLettered ?? 0) + Number(state.totalDiscarded ?? 0);
   return {
     topic,
     partition,
     committedOffset: startOffset,
+    totalFinished: dead + Number(state.totalAccepted ?? 0),
     hasFinishedAboveStart: nextOffset - startOffset > unfinished,
     lag: bounded(lag, !!backlog),
     waiting: bounded(lag - inProgress, !!backlog),
     acquired: measured(acquired),
     delayed: measured(delayed),
     archiving: measured(archiving),
-    dead: measured(Number(state.totalDeadLettered ?? 0) + Number(state.totalDiscarded ?? 0)),
+    dead: measured(dead),
     ageMs: oldestAgeMs(backlog, nowMs),
   };
 }
@@ -245,10 +247,10 @@ export function ShareGroup({ values }) {
     <${Totals} partsOf=${partsOf} hasHiddenTopics=${data?.hasHiddenTopics}/>
     ${(data || error) && html`<${ShareDiagnosis} key=${diagnosisKey} name=${name}/>`}
     <${GroupCharts} samples=${status.data?.samples ?? []} lag=${current && sumOf(partsOf("lag"))}
-      isLagging=${row?.fallingBehind}/>
+      isLagging=${row?.fallingBehind || row?.lagging}/>
     <div class="cols half">
       <div class="stack">
-        <${DeadLetters} name=${name} described=${current} onResent=${refresh}/>
+        <${DeadLetters} name=${name} described=${current} onChanged=${refresh}/>
         ${data && html`<${ShareMembers} described=${data} values=${values}/>`}</div>
       <div class="stack"><${ShareSettings} name=${name}/></div>
     </div>
@@ -260,7 +262,7 @@ export function ShareGroup({ values }) {
     ${
       dialog?.kind === "reset" &&
       html`<${Reset} isShare name=${name} topics=${topics} partitions=${partitions} members=${members}
-        areCommitsKnown=${!!current} onClose=${close}/>`
+        areCommitsKnown=${!!current} onOutdated=${refresh} onClose=${close}/>`
     }
     ${dialog?.kind === "delete" && html`<${DeleteGroup} isShare name=${name} onClose=${close}/>`}`;
 }

@@ -159,15 +159,16 @@ function SubjectView({ name, values }) {
   };
   // The dialogs start with the displayed schema.
   const isLoading = !error && (!summary || (!!version && !loaded.found && !loaded.error));
+  const problem = isLoading ? "The schema is still loading." : "";
   return html`
     <div class="page-header">
       <div><h1>${name}</h1>
         <p>${summary && versionsText(summary)}${settings.data ? settingsText(settings.data) : "\u00a0"}</p></div>
       <div class="row">
         <${ActionButton} action="ALTER_SCHEMA_SETTINGS" onClick=${() => open("settings")}>Settings…</>
-        <${ActionButton} action="DELETE_SCHEMAS" disabled=${isLoading} onClick=${() => open("delete")}>Delete…</>
-        <button disabled=${isLoading} onClick=${() => open("check")}>Check…</button>
-        <${ActionButton} action="REGISTER_SCHEMAS" class="primary" disabled=${isLoading}
+        <${ActionButton} action="DELETE_SCHEMAS" problem=${problem} onClick=${() => open("delete")}>Delete…</>
+        <button title=${problem} disabled=${isLoading} onClick=${() => open("check")}>Check…</button>
+        <${ActionButton} action="REGISTER_SCHEMAS" class="primary" problem=${problem}
           onClick=${() => open("register")}>New version</>
       </div>
     </div>

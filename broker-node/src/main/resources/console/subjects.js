@@ -1,7 +1,7 @@
 // The Schemas page, which lists the subjects of the schema registry.
-import { html, useEffect, useState } from "./preact.js";
+import { html, useState } from "./preact.js";
 import { isSubjectToAcls, useCall } from "./api.js";
-import { FilterButtons, link, SearchInput, setParams, SkeletonRows } from "./components.js";
+import { FilterButtons, link, SearchInput, setParams, SkeletonRows, useSettled } from "./components.js";
 import { count, plural, size } from "./format.js";
 import { ActionButton } from "./permissions.js";
 import { RegisterSchema } from "./register.js";
@@ -9,22 +9,10 @@ import { ChangeSchemaSettings, settingsText } from "./registry.js";
 import { isExternal, parsePositive, RegistryError, SchemaLink, settingName, typeLabel } from "./schema.js";
 
 const PAGE_SIZE = 100;
-const TYPING_PAUSE_MS = 300;
 const FILTERS = [
   ["", "Active"],
   ["1", "With deleted"],
 ];
-
-// Returns `text` once the user has stopped typing. While the registry is unavailable, a call for every keystroke would
-// use up the node's limit of concurrent calls.
-function useTyped(text) {
-  const [typed, setTyped] = useState(text);
-  useEffect(() => {
-    const timer = setTimeout(() => setTyped(text), TYPING_PAUSE_MS);
-    return () => clearTimeout(timer);
-  }, [text]);
-  return typed;
-}
 
 const sizeText = ({ subjectCount = 0, schemaCount = 0, usedBytes, maxBytes }) =>
   `${plural(subjectCount, "subject")}, ${plural(schemaCount, "schema")}, ${size(usedBytes)} of ${size(maxBytes)}. `;
@@ -49,7 +37,7 @@ function NoSubjects({ prefix, after }) {
 export function Subjects({ values, health }) {
   const { q = "", deleted = "", after = "" } = values;
   const [dialog, open] = useState();
-  const prefix = useTyped(q.trim());
+  const prefix = useSettled(q.trim());
   const list = useCall("SchemaService/ListSubjects", { prefix, includeInactive: !!deleted, afterSubject: after });
   const settings = useCall(list.data && "SchemaService/GetSchemaSettings");
   // This call needs the same permission as the cluster's health, and a denial would be written to the audit log.

@@ -249,7 +249,7 @@ const TABS = { "": "Partitions", records: "Records", schemas: "Schemas" };
 export function Topic({ values, health }) {
   const { name } = values,
     tab = Object.hasOwn(TABS, values.tab) ? values.tab : "",
-    [dialog, open] = useState(),
+    [opened, setOpened] = useState(),
     { data, error, atMs, refresh } = useCall("MetadataService/DescribeTopic", { topic: { name } });
   const usage = useCall("MetadataService/DescribeReplicas", { topic: { name } }).current,
     topic = data?.topic,
@@ -259,6 +259,9 @@ export function Topic({ values, health }) {
   const [first] = useState({}),
     id = topic?.id;
   if (id && !first.id) first.id = id;
+  // A dialog acts on the topic that it was opened for, even if another topic takes its name.
+  const open = kind => setOpened(kind && { kind, topicId: id }),
+    { kind: dialog, topicId } = opened ?? {};
   if (isDenied(error)) return html`<${DeniedPage} title=${name} error=${error}/>`;
   const toTab = ([value, title]) =>
     html`<a class="btn" href=${link("topic", { name, tab: value })} aria-current=${value === tab ? "page" : undefined}>
@@ -268,6 +271,7 @@ export function Topic({ values, health }) {
       refresh();
     },
     isMissing = error?.reason === "UNKNOWN_TOPIC_OR_PARTITION";
+  const subject = { name, topicId, onClose: close };
   return html`
     <div class="page-header"><div><h1>${name}</h1><p>${
       topic
@@ -292,13 +296,13 @@ export function Topic({ values, health }) {
       tab === "schemas" &&
       topic &&
       !isMissing &&
-      html`<${TopicSchemas} topic=${name} configs=${topic.configs || []} onChanged=${refresh}/>`
+      html`<${TopicSchemas} topic=${name} topicId=${id} configs=${topic.configs || []} onChanged=${refresh}/>`
     }
     ${
       isMissing || tab === "schemas"
         ? ""
         : tab === "records"
-          ? html`<${Records} key=${id === first.id ? "" : id} name=${name} partitions=${partitions.length}
+          ? html`<${Records} key=${id === first.id ? "" : id} name=${name} topic=${topic}
             values=${values}/>`
           : html`
       <${Findings} findings=${(health.data?.findings || []).filter(each => each.topic === name)}/>
@@ -312,17 +316,16 @@ export function Topic({ values, health }) {
           <${TopicGroups} name=${name}/>
           ${topic && html`<${Settings} configs=${topic.configs || []} onOpen=${open}/>`}</div></div>`
     }
-    ${dialog === "change" && html`<${ChangeConfig} name=${name} configs=${topic.configs} onClose=${close}/>`}
-    ${dialog === "grow" && html`<${AddPartitions} name=${name} current=${partitions.length} onClose=${close}/>`}
+    ${dialog === "change" && html`<${ChangeConfig} ...${subject} configs=${topic.configs}/>`}
+    ${dialog === "grow" && html`<${AddPartitions} ...${subject} current=${partitions.length}/>`}
     ${
       dialog === "factor" &&
-      html`<${ChangeReplicationFactor} name=${name} current=${replicationFactor(partitions[0])} onClose=${close}/>`
+      html`<${ChangeReplicationFactor} ...${subject} current=${replicationFactor(partitions[0])}/>`
     }
-    ${dialog === "reassign" && html`<${ReassignPartition} name=${name} partitions=${partitions} onClose=${close}/>`}
-    ${dialog === "elect" && html`<${ElectLeaders} name=${name} partitions=${partitions} onClose=${close}/>`}
+    ${dialog === "reassign" && html`<${ReassignPartition} ...${subject} partitions=${partitions}/>`}
+    ${dialog === "elect" && html`<${ElectLeaders} ...${subject} partitions=${partitions}/>`}
     ${
       dialog === "delete" &&
-      html`<${DeleteTopic} name=${name} sizeBytes=${sizeBytes} remoteBytes=${remoteBytes(partitions)} written=${written}
-        onClose=${close}/>`
+      html`<${DeleteTopic} ...${subject} sizeBytes=${sizeBytes} remoteBytes=${remoteBytes(partitions)} written=${written}/>`
     }`;
 }

@@ -4,7 +4,6 @@ import { call, isSubjectToAcls, useCall } from "./api.js";
 import {
   SortHeader,
   FilterButtons,
-  Dialog,
   link,
   Pagination,
   SearchInput,
@@ -14,8 +13,10 @@ import {
   useStableOrder,
   SkeletonRows,
 } from "./components.js";
+import { Dialog } from "./dialog.js";
 import { ago, commandLine, count, plural, rate, size } from "./format.js";
 import { bounded, isExact, lowerBound, measurementText } from "./measurement.js";
+import { parseCount } from "./parse.js";
 import { ActionButton, useDenial } from "./permissions.js";
 
 const PAGE_SIZE = 100;
@@ -148,41 +149,40 @@ function NewTopic({ onClose }) {
     [retention, setRetention] = useState("");
   const configs =
     retention === "compact" ? { "cleanup.policy": "compact" } : retention ? { "retention.ms": retention } : {};
+  const partitionCount = parseCount(partitions);
+  const factor = replicas ? parseCount(replicas) : {};
   const command = commandLine(
     "weir topic create",
     name || "NAME",
     "--partitions",
-    partitions || 0,
-    ...(replicas ? ["--replication-factor", replicas] : []),
+    partitionCount.value ?? "N",
+    ...(replicas ? ["--replication-factor", factor.value ?? "N"] : []),
     ...Object.entries(configs).map(([k, v]) => `--config ${k}=${v}`),
   );
   const isValidName = /^[\w.-]{1,249}$/.test(name);
-  const denial = useDenial("CREATE_TOPIC", { topic: isValidName ? name : "" });
+  const problem =
+    useDenial("CREATE_TOPIC", { topic: isValidName ? name : "" }) ||
+    (!name && "Enter a name.") ||
+    (!isValidName && "A name can contain only letters, digits, dots, hyphens and underscores, up to 249 characters.") ||
+    (partitionCount.problem && `Partitions: ${partitionCount.problem}`) ||
+    (factor.problem && `Replication factor: ${factor.problem}`);
   const create = async () => {
     await call("AdminService/CreateTopic", {
       name,
-      partitions: Number(partitions),
-      replicationFactor: Number(replicas),
+      partitions: partitionCount.value,
+      replicationFactor: factor.value,
       configs,
     });
-    location.hash = link("topic", { name });
+    return { notice: `Created the topic ${name}.`, url: link("topic", { name }) };
   };
   const numberField = (value, set, label, hint, advice) =>
     html`<label>${label} <small>${advice}</small>
-      <input inputmode="numeric" pattern="[0-9]*" value=${value} placeholder=${hint}
+      <input inputmode="numeric" value=${value} placeholder=${hint}
       onInput=${e => set(e.target.value.trim())}/></label>`;
-  return html`<${Dialog} title="New topic" denial=${denial}
-      action=${name ? `Create ${name}` : "Create"}
-        isReady=${isValidName && /^[1-9]\d*$/.test(partitions) && /^([1-9]\d*)?$/.test(replicas)} command=${command}
-        run=${create} onClose=${onClose}>
+  return html`<${Dialog} title="New topic" action=${name ? `Create ${name}` : "Create"} problem=${problem}
+      command=${command} run=${create} onClose=${onClose}>
     <label>
       Name <input value=${name} autocomplete="off" spellcheck="false" onInput=${e => setName(e.target.value)}/></label>
-    ${
-      name && !isValidName
-        ? html`<p data-status="degraded">
-          A name can contain only letters, digits, dots, hyphens and underscores, up to 249 characters.</p>`
-        : ""
-    }
     ${numberField(
       partitions,
       setPartitions,

@@ -1,12 +1,15 @@
 // The Schemas tab of a topic: the schemas of its keys and values, and how produced records are validated.
 import { html, useState } from "./preact.js";
 import { call, useCall } from "./api.js";
-import { Dialog, FailureNote, link } from "./components.js";
+import { FailureNote, link } from "./components.js";
+import { Dialog } from "./dialog.js";
 import { commandLine } from "./format.js";
 import { ActionButton } from "./permissions.js";
 import { isExternal, isNotFound, SchemaLink, SchemaText, typeLabel } from "./schema.js";
+import { expectedConfig, useShown } from "./shown.js";
 
 const PARTS = { key: "Keys", value: "Values" };
+const HIDDEN_SETTINGS = "The validation settings require DESCRIBE_CONFIGS on this topic.";
 const POLL_INTERVAL_MS = 30000;
 
 // The topic configs after the prefix "key." or "value.". `confluent` translates the values of the config with the
@@ -42,26 +45,33 @@ function effectiveSettings(configs, part) {
     const name = `${part}.${setting.suffix}`;
     const own = find(name);
     const translated = setting.confluent[find(`confluent.${name}`)?.value?.split(".").at(-1)];
-    return { ...setting, name, value: own?.source === "CONFIG_SOURCE_TOPIC" ? own.value : (translated ?? own?.value) };
+    const expected = expectedConfig(own ?? { name }, "TOPIC");
+    return { ...setting, name, expected, value: expected.value ?? translated ?? own?.value };
   });
   return settings.every(each => each.value) ? settings : undefined;
 }
 
-function ChangeValidation({ topic, part, settings, hasNoSchema, onClose }) {
+function ChangeValidation({ topic, topicId, part, settings: current, hasNoSchema, onClose }) {
+  const [id] = useShown(topicId);
+  const [settings, onOutdated] = useShown(current);
   const [edits, setEdits] = useState({});
   const valueOf = ({ name, value }) => edits[name] ?? value;
-  const changes = settings.filter(each => valueOf(each) !== each.value).map(each => [each.name, valueOf(each)]);
+  const changed = settings.filter(each => valueOf(each) !== each.value);
+  const changes = changed.map(each => [each.name, valueOf(each)]);
   const [validation, strategy] = settings.map(valueOf);
   const command = commandLine("weir topic alter", topic, ...changes.map(each => `--config ${each.join("=")}`));
-  const run = () =>
-    call("AdminService/AlterTopic", { topic: { name: topic }, setConfigs: Object.fromEntries(changes) });
+  const run = async () => {
+    const expectedConfigs = changed.map(each => each.expected);
+    await call("AdminService/AlterTopic", { topic: { id }, setConfigs: Object.fromEntries(changes), expectedConfigs });
+    return { notice: `Changed how the ${part}s of ${topic} are validated.` };
+  };
   const toChoice = each => html`<label class="row">${each.label}
     <select name=${each.name} value=${valueOf(each)}
         onChange=${e => setEdits({ ...edits, [each.name]: e.target.value })}>
       ${Object.keys(each.values).map(value => html`<option value=${value}>${value}</option>`)}
     </select><small>${each.values[valueOf(each)]}</small></label>`;
-  return html`<${Dialog} title="Validate the ${part}s of ${topic}" action="Apply" isReady=${changes.length > 0}
-      command=${changes.length > 0 && command} run=${run} onClose=${onClose}>
+  return html`<${Dialog} title="Validate the ${part}s of ${topic}" action="Apply" problem=${!changes.length && "Change a setting."}
+      onOutdated=${onOutdated}      command=${changes.length > 0 && command} run=${run} onClose=${onClose}>
     ${settings.map(toChoice)}
     <p>An invalid record rejects its whole batch. Null ${part}s and stored records are not checked.</p>
     ${
@@ -84,7 +94,7 @@ function LatestVersion({ subject, latest: { current, error } }) {
     <${SchemaText} text=${definition.text} label=${subject}/>`;
 }
 
-function PartSchemas({ topic, part, configs, onChanged }) {
+function PartSchemas({ topic, topicId, part, configs, onChanged }) {
   const [isChanging, setChanging] = useState(false);
   const subject = `${topic}-${part}`;
   const latest = useCall("SchemaService/GetSchemaVersion", { subject }, POLL_INTERVAL_MS);
@@ -97,12 +107,13 @@ function PartSchemas({ topic, part, configs, onChanged }) {
   const toEntry = ({ label, value, values }) => html`<dt>${label}</dt><dd><b>${value}</b>: ${values[value]}</dd>`;
   return html`<section class="panel">
     <header><h2>${PARTS[part]}</h2>
-      <${ActionButton} action="ALTER_TOPIC_CONFIGS" disabled=${!settings} onClick=${() => setChanging(true)}>
+      <${ActionButton} action="ALTER_TOPIC_CONFIGS" problem=${!settings && HIDDEN_SETTINGS}
+        onClick=${() => setChanging(true)}>
         Validate ${part}s…</></header>
     ${
       settings
         ? html`<dl class="pad">${settings.map(toEntry)}</dl>`
-        : html`<p class="pad" data-status="idle">The validation settings require DESCRIBE_CONFIGS on this topic.</p>`
+        : html`<p class="pad" data-status="idle">${HIDDEN_SETTINGS}</p>`
     }
     ${
       strategy === "topic"
@@ -114,7 +125,7 @@ function PartSchemas({ topic, part, configs, onChanged }) {
     ${
       isChanging &&
       settings &&
-      html`<${ChangeValidation} topic=${topic} part=${part} settings=${settings} hasNoSchema=${isNotFound(latest.error)}
+      html`<${ChangeValidation} topic=${topic} topicId=${topicId} part=${part} settings=${settings} hasNoSchema=${isNotFound(latest.error)}
         onClose=${close}/>`
     }
   </section>`;

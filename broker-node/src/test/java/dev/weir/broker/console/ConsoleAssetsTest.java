@@ -29,7 +29,7 @@ class ConsoleAssetsTest {
     private static final Set<String> THIRD_PARTY = Set.of("preact.js", "uplot.js", "uplot.css");
 
     private static final Pattern STATIC_IMPORT = Pattern.compile("from \"\\./([a-z]+\\.js)\"");
-    private static final Pattern LAZY_PAGE =
+    private static final Pattern LAZY_IMPORT =
             Pattern.compile("import\\(\"\\./([a-z]+\\.js)\"\\), \"(\\w+)\"");
 
     /// The limits on what a browser with an empty cache downloads to show one page.
@@ -83,14 +83,13 @@ class ConsoleAssetsTest {
                         "console.js",
                         "uplot.js",
                         "uplot.css");
-        var pages = LAZY_PAGE.matcher(files.get("console.js")).results().toList();
+        var pages = LAZY_IMPORT.matcher(files.get("console.js")).results().toList();
 
         assertThat(downloadBytes(files, StaticFileHandler.LOGIN_FILES)).isLessThan(MAX_LOGIN_BYTES);
         assertThat(downloadBytes(files, overview)).isLessThan(MAX_OVERVIEW_BYTES);
         assertThat(pages).hasSizeGreaterThan(6);
         for (var page : pages) {
             var names = Stream.concat(overview.stream(), Stream.of(page.group(1))).toList();
-            assertThat(files.get(page.group(1))).contains("export function " + page.group(2) + "(");
             assertThat(downloadBytes(files, names)).as(page.group(1)).isLessThan(MAX_PAGE_BYTES);
         }
     }
@@ -134,6 +133,10 @@ class ConsoleAssetsTest {
         var imported = Pattern.compile("import \\{([^}]*)} from \"\\./([a-z]+\\.js)\"");
         files.forEach(
                 (name, text) -> {
+                    for (var lazy : LAZY_IMPORT.matcher(text).results().toList()) {
+                        assertThat(files.get(lazy.group(1)))
+                                .contains("export function " + lazy.group(2) + "(");
+                    }
                     var found = imported.matcher(text);
                     while (found.find()) {
                         var module = found.group(2);
