@@ -91,7 +91,7 @@
     <!-- Modules of generated code, examples or benchmarks set this to true. -->
     <weir.errorprone.skip>false</weir.errorprone.skip>
     <!-- JUnit tags select a test's tier; see "Test tiers" in CONTRIBUTING.md. .ci/run and TestTierTest read this list. -->
-    <weir.shards>chaos,disk-faults,failure-detection,bank-grpc,bank-kafka,bank-streams,transactions,clients,console,console-cluster,artifacts,upgrade,isolation,hostile-clients,full-disks,simulation,build,mutations,tools,client-matrix,help-examples,proxies,chart,schemas,operations,tiered-storage,commands,services</weir.shards>
+    <weir.shards>chaos,disk-faults,failure-detection,bank-grpc,bank-kafka,bank-streams,transactions,clients,console,console-cluster,console-dialogs,artifacts,upgrade,isolation,hostile-clients,full-disks,simulation,build,mutations,tools,client-matrix,help-examples,proxies,chart,schemas,operations,tiered-storage,commands,services</weir.shards>
     <weir.test.groups/>
     <weir.test.excludedGroups>long,${weir.shards}</weir.test.excludedGroups>
     <!-- The profiles "checks" and "format" set the phase in which the sources are checked or formatted. -->

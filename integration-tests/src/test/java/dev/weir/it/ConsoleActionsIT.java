@@ -47,20 +47,10 @@ class ConsoleActionsIT {
         console.close();
     }
 
-    private static void fill(String topic, int partition, int count) {
-        console.produce(
-                IntStream.range(0, count)
-                        .mapToObj(
-                                i ->
-                                        ProducerRecord.ofUtf8(topic, "record " + i)
-                                                .withPartition(partition))
-                        .toList());
-    }
-
     @Test
     void recordsAndGroupPagesNameTheOpenTransaction() throws Exception {
         console.createTopic("held", 1);
-        fill("held", 0, 1);
+        console.fill("held", 0, 1);
         var _ =
                 console.client()
                         .admin()
@@ -143,7 +133,7 @@ class ConsoleActionsIT {
     void stoppedResendReportsExactlyWhatWasSent() {
         console.createTopic("many", 1);
         console.createTopic("some", 1);
-        fill("many", 0, 16_000);
+        console.fill("many", 0, 16_000);
         console.load("topic?name=many&tab=records");
         page.awaitText("15999");
         page.holdRequests("\"target\":\"some\".*\"fromOffset\":\"[1-9]");
@@ -155,7 +145,7 @@ class ConsoleActionsIT {
                 .until(() -> page.text("dialog").matches("(?s).*Sent [1-9].* so far.*"));
         page.assertAccessible("resend-running");
         page.click("Stop");
-        page.browser().run("releaseRequests()");
+        page.releaseRequests();
         page.awaitText("Incomplete");
 
         int sent = console.read("some", 0).size();
@@ -178,7 +168,7 @@ class ConsoleActionsIT {
                         new NewTopic("small", 1, 1, Map.of("max.message.bytes", "10000")), false);
         console.produce(
                 List.of(ProducerRecord.ofUtf8("mixed", "x".repeat(500_000)).withPartition(0)));
-        fill("mixed", 1, 3);
+        console.fill("mixed", 1, 3);
         console.load("topic?name=mixed&tab=records");
 
         page.click("Re-send");
@@ -194,8 +184,8 @@ class ConsoleActionsIT {
     @Test
     void deletesExactlyTheRecordsThatWerePreviewed() {
         console.createTopic("old", 2);
-        fill("old", 0, 1_500);
-        fill("old", 1, 5);
+        console.fill("old", 0, 1_500);
+        console.fill("old", 1, 5);
         console.load("topic?name=old&tab=records&live=off");
 
         page.click("Delete…");
@@ -217,7 +207,7 @@ class ConsoleActionsIT {
         page.awaitText("in the future");
         page.enter("dialog select", "all");
         page.awaitText("Delete 305 records");
-        fill("old", 1, 1);
+        console.fill("old", 1, 1);
         page.click("Delete 305 records");
         page.awaitText("Deleted 305 records.");
 

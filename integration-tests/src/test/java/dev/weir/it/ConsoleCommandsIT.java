@@ -4,15 +4,12 @@ package dev.weir.it;
 import static dev.weir.it.ClusterAwait.awaitCluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.api.v1.PartitionDescription;
 import dev.weir.api.v1.ShareGroupPartition;
 import dev.weir.cli.Weir;
-import dev.weir.cli.argument.OffsetConverter;
-import dev.weir.cli.argument.TimestampParser;
 import dev.weir.client.Admin;
 import dev.weir.client.ConfigResource;
 import dev.weir.client.ProducerRecord;
@@ -71,7 +68,7 @@ class ConsoleCommandsIT {
 
         /// Waits until the open dialog offers `action`, and carries it out.
         void confirm(String action) {
-            awaitAction(action);
+            page.awaitAction(action);
             if (this == BUTTON) {
                 page.click(action);
             } else {
@@ -281,7 +278,7 @@ class ConsoleCommandsIT {
         fill(1);
         open(TOPIC_PAGE + "&tab=records", "Delete…");
         page.enter("dialog select", "all");
-        awaitAction("Delete 17 records");
+        page.awaitAction("Delete 17 records");
         fill(1);
         trigger.confirm("Delete 17 records");
         awaitValue(() -> partitions(PartitionDescription::getLogStartOffset), List.of(10L, 10L));
@@ -368,16 +365,16 @@ class ConsoleCommandsIT {
         open(address, "View dead letters");
         page.awaitText("3 total");
         open(address, "Re-send");
-        page.awaitText("dead has 3 records");
+        page.awaitText("Not re-sent yet: 3 dead letters in dead");
         page.browser().run("document.querySelector('dialog [type=checkbox]').click()");
         page.awaitText("--skip-invalid");
-        trigger.confirm("Re-send dead letters");
+        trigger.confirm("Re-send 3 dead letters");
         awaitValue(() -> state.get().getBacklog().getEndOffset(), 13L);
         if (trigger == Trigger.BUTTON) {
             page.awaitText("Sent 3 records.");
         }
         open(address, "Re-send");
-        page.awaitText("dead has 0 records after");
+        page.awaitText("There is nothing to re-send");
 
         page.click("Cancel");
         page.click("Explain a record");
@@ -453,54 +450,6 @@ class ConsoleCommandsIT {
                         });
     }
 
-    /// A reset to a time ignores the minutes of a time zone such as +05:30:
-    /// <https://github.com/apache/kafka/pull/3626>
-    @Test
-    void consoleAndCliAcceptTheSameTimesAndOffsets() {
-        console.load("history?until=2025-02-30");
-        page.awaitText("This date or time does not exist");
-        long nowMs = System.currentTimeMillis();
-        for (var text :
-                List.of(
-                        "0",
-                        "1700000000000",
-                        "2024-02-29 13:00Z",
-                        "2024-02-29T13:00:01.5+05:30",
-                        "2024-02-29T13:00:01.123456-08:00")) {
-            assertThat(format("parseTime", text))
-                    .as(text)
-                    .isEqualTo(Long.toString(TimestampParser.parse("--at", text, nowMs)));
-        }
-        for (var text :
-                List.of(
-                        "",
-                        "2025-29-12 13:00Z",
-                        "2025-02-29 13:00Z",
-                        "2025-01-01 24:00Z",
-                        "2025-01-01 13:60Z",
-                        "2025-01-01 13:00+25:00",
-                        "2025-01-0113:00Z",
-                        "0025-01-01 13:00Z",
-                        "2999-01-01 13:00Z",
-                        "20261229",
-                        "1700000000",
-                        "1700000000000000",
-                        "-1")) {
-            assertThat(format("parseTime", text)).as(text).isEqualTo("undefined");
-            assertThatThrownBy(() -> TimestampParser.parse("--at", text, nowMs), text)
-                    .hasMessageContaining("--at");
-        }
-        for (var text : List.of("0", "010", "9007199254740993")) {
-            assertThat(format("parseOffset", text))
-                    .isEqualTo(new OffsetConverter().convert(text).toString());
-        }
-        for (var text : List.of("", "-5", "+5", "1,200", "1.5", "1e3", "0x10", "9".repeat(19))) {
-            assertThat(format("parseOffset", text)).as(text).isEqualTo("undefined");
-            assertThatThrownBy(() -> new OffsetConverter().convert(text), text)
-                    .hasMessageContaining("not an offset");
-        }
-    }
-
     @Test
     void datesOfOtherYearsShowTheirYear() {
         console.load("topics");
@@ -567,10 +516,6 @@ class ConsoleCommandsIT {
     private static void open(String address, String button) {
         console.load(address);
         page.click(button);
-    }
-
-    private static void awaitAction(String action) {
-        awaitValue(() -> page.text("dialog[open] .row > button:last-child:enabled"), action);
     }
 
     private static <T> void awaitValue(Supplier<T> actual, T expected) {

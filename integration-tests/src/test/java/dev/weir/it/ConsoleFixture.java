@@ -23,6 +23,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /// A test cluster whose first node serves the console and metrics, together with a client and a
 /// browser.
@@ -31,6 +33,14 @@ record ConsoleFixture(
         implements AutoCloseable {
 
     static ConsoleFixture start(Path directory, int nodes, String... firstNodeSettings) {
+        return start(directory, nodes, HeadlessBrowser::start, firstNodeSettings);
+    }
+
+    static ConsoleFixture start(
+            Path directory,
+            int nodes,
+            Supplier<HeadlessBrowser> browser,
+            String... firstNodeSettings) {
         int port = FreePorts.next();
         int metricsPort = FreePorts.next();
         var lines =
@@ -43,11 +53,7 @@ record ConsoleFixture(
                         ConsolePage.firstNodeWith(
                                 lines + "\n" + String.join("\n", firstNodeSettings)));
         return new ConsoleFixture(
-                cluster,
-                cluster.connect(),
-                new ConsolePage(HeadlessBrowser.start()),
-                port,
-                metricsPort);
+                cluster, cluster.connect(), new ConsolePage(browser.get()), port, metricsPort);
     }
 
     /// Loads the console at `address` in a desktop-sized window.
@@ -77,6 +83,15 @@ record ConsoleFixture(
         try (var producer = client.producer(ProducerConfig.DEFAULT)) {
             records.stream().map(producer::send).toList().forEach(CompletableFuture::join);
         }
+    }
+
+    /// Appends the values "record 0", "record 1" and so on to a partition.
+    void fill(String topic, int partition, int count) {
+        produce(
+                IntStream.range(0, count)
+                        .mapToObj(i -> ProducerRecord.ofUtf8(topic, "record " + i))
+                        .map(record -> record.withPartition(partition))
+                        .toList());
     }
 
     /// Returns all records that the partition currently has.

@@ -373,11 +373,8 @@ class ConsoleIncompleteDataIT {
                 byQuorum("Waiting at least 10 Acquired 0 ", "Waiting (at least 10|unknown) "),
                 byQuorum("Oldest at least 5 h", "Oldest (at least 5 h|unknown)"),
                 byQuorum("split-1 0 unknown 0 0 0 0 unknown", "split-1 0 unknown|Dead unknown"));
-        tour.dialog(
-                "Re-send",
-                byQuorum(
-                        "lost has an unknown number",
-                        "lost has an unknown number|topic is unknown"));
+        tour.dialog("Re-send", "cannot be counted|Not re-sent yet: an unknown number");
+        tour.dialog("Set the topic", "Dead-letter topic of workers");
         tour.dialog(
                 "Explain a record", byQuorum("record split 0 0", "record split 0 0|Enter a topic"));
         tour.dialog(
@@ -453,7 +450,7 @@ class ConsoleIncompleteDataIT {
                 },
                 byQuorum(
                         "0 10 1.0 MB .*1 unknown unknown unknown unknown",
-                        "Cancel …|1 unknown unknown unknown unknown"));
+                        "cannot be stopped|1 unknown unknown unknown unknown"));
     }
 
     private void checkRecords() {
@@ -489,7 +486,7 @@ class ConsoleIncompleteDataIT {
                 "memory users unknown on nodes? " + down);
         tour.dialog(
                 "Drain…",
-                "Leadership of up to",
+                "Leadership of up to|No leadership can move",
                 byOutage("only replica", "not be safe", "not be safe"));
         tour.dialog(
                 "Decommission a node", choosing("4"), byQuorum("No further partition", NO_PLAN));
@@ -531,6 +528,7 @@ class ConsoleIncompleteDataIT {
         tour.dialog("New ACL", "weir acl grant");
         tour.dialog("Delete…", "allows User:alice");
         tour.open("access?tab=users", "alice SCRAM", "1 total");
+        tour.dialog("Block…", "Block user alice");
         tour.dialog("New user", "weir user create");
         tour.dialog("Password…", "Set the password of alice");
         tour.dialog("Delete…", "Delete user alice");

@@ -93,7 +93,7 @@ class ConsoleInputsIT {
         page.awaitText("Saved 1 record. The search was stopped");
         page.click("Close");
 
-        page.browser().run("releaseRequests()");
+        page.releaseRequests();
         page.click("Load older");
         page.awaitText("2 total");
         assertThat(page.text(".records tbody")).containsSubsequence("today", "older");

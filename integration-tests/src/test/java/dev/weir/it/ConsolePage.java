@@ -12,6 +12,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.Callable;
 
 /// Operates the console in a [HeadlessBrowser]. Not thread-safe.
 record ConsolePage(HeadlessBrowser browser) {
@@ -60,12 +61,9 @@ record ConsolePage(HeadlessBrowser browser) {
     }
 
     void awaitText(String text) {
-        try {
-            awaitCluster("the page shows: " + text)
-                    .until(() -> isTrue("document.body.innerText.includes(arguments[0])", text));
-        } catch (ConditionTimeoutException e) {
-            throw new AssertionError("missing: " + text + "\n" + text("body") + browser.log(), e);
-        }
+        awaitPage(
+                "the page shows: " + text,
+                () -> isTrue("document.body.innerText.includes(arguments[0])", text));
     }
 
     /// Clicks the first enabled button or link whose text begins with `text`, as soon as there is
@@ -79,8 +77,63 @@ record ConsolePage(HeadlessBrowser browser) {
                 found?.click();
                 return String(!!found);
                 """;
-        awaitCluster("a button or link starts with " + text)
-                .until(() -> Boolean.parseBoolean(browser.run(script, text)));
+        awaitPage(
+                "a button or link starts with " + text,
+                () -> Boolean.parseBoolean(browser.run(script, text)));
+    }
+
+    /// Clicks `count` times with the mouse on the first button whose text begins with `text`, even
+    /// if it is disabled. The pointer does not follow the button.
+    void clickWithMouse(String text, int count) {
+        var script =
+                """
+                const scope = document.querySelector("dialog[open]") ?? document.querySelector("main");
+                const found = [...scope.querySelectorAll("button")]
+                  .find(each => each.textContent.trim().startsWith(arguments[0]));
+                found.scrollIntoView({ block: "center" });
+                const { x, y, width, height } = found.getBoundingClientRect();
+                return `${Math.round(x + width / 2)} ${Math.round(y + height / 2)}`;
+                """;
+        var point = browser.run(script, text).split(" ", 2);
+        browser.click(Integer.parseInt(point[0]), Integer.parseInt(point[1]), count);
+    }
+
+    /// Waits until the open dialog offers exactly this action.
+    void awaitAction(String label) {
+        awaitPage(
+                "the dialog offers " + label,
+                () -> text("dialog[open] .buttons :not([type]):enabled").equals(label));
+    }
+
+    /// Waits until the text of an element, with single spaces, contains `text`.
+    void awaitText(String selector, String text) {
+        awaitPage(
+                selector + " shows: " + text,
+                () -> text(selector).replaceAll("\\s+", " ").contains(text));
+    }
+
+    private void awaitPage(String description, Callable<Boolean> condition) {
+        try {
+            awaitCluster(description).until(condition);
+        } catch (ConditionTimeoutException e) {
+            throw new AssertionError(description + "\n" + text("body") + browser.log(), e);
+        }
+    }
+
+    String value(String selector) {
+        return browser.run("return document.querySelector(arguments[0]).value", selector);
+    }
+
+    /// Presses keys in a field, at the end of its text.
+    void type(String selector, String keys) {
+        browser.run(
+                """
+                const field = document.querySelector(arguments[0]);
+                field.focus();
+                field.setSelectionRange(field.value.length, field.value.length);
+                """,
+                selector);
+        browser.type(keys);
     }
 
     /// Sets the value of an input or a select, as soon as there is one.
@@ -91,7 +144,7 @@ record ConsolePage(HeadlessBrowser browser) {
                 """
                 const field = document.querySelector(arguments[0]);
                 field.value = arguments[1];
-                for (const type of ["input", "change"]) field.dispatchEvent(new Event(type));
+                for (const type of ["input", "change"]) field.dispatchEvent(new Event(type, { bubbles: true }));
                 """,
                 selector,
                 value);
@@ -107,15 +160,16 @@ record ConsolePage(HeadlessBrowser browser) {
         assertThat(browser.runAsync(script)).isEmpty();
     }
 
-    /// Delays the page's requests whose body matches `regex` until `releaseRequests()` is called in
-    /// the page, as a slow network would.
+    /// Delays the page's requests whose path and body match `regex` until [#releaseRequests], as a
+    /// slow network would.
     void holdRequests(String regex) {
         browser.run(
                 """
                 const original = fetch, held = new RegExp(arguments[0]);
                 const released = new Promise(resolve => { window.releaseRequests = resolve; });
                 window.fetch = async (path, options) => {
-                  if (held.test(options?.body)) {
+                  if (held.test(`${path} ${options?.body}`)) {
+                    window.heldRequests = (window.heldRequests ?? 0) + 1;
                     const aborted = new Promise(resolve => options.signal?.addEventListener("abort", resolve));
                     await Promise.race([released, aborted]);
                   }
@@ -123,6 +177,10 @@ record ConsolePage(HeadlessBrowser browser) {
                 };
                 """,
                 regex);
+    }
+
+    void releaseRequests() {
+        browser.run("releaseRequests()");
     }
 
     /// Keeps downloads in the page, for [#download], instead of saving them.

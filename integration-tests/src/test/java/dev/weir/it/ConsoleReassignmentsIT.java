@@ -109,7 +109,7 @@ class ConsoleReassignmentsIT {
         page.click("Replication factor");
         page.enter("dialog input", "4");
         awaitCluster("too many replicas are refused")
-                .until(() -> !page.text("dialog [role=alert]").isEmpty());
+                .until(() -> page.text("#problem").contains("4"));
         assertThat(page.isTrue("document.querySelector('dialog .primary').disabled")).isTrue();
 
         page.enter("dialog input", "3");

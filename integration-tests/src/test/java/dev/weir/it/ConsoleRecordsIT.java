@@ -421,7 +421,7 @@ class ConsoleRecordsIT {
         console.produce(List.of(ProducerRecord.ofUtf8("overlap", "{}")));
         page.awaitText("another type: 1 record");
 
-        page.browser().run("releaseRequests()");
+        page.releaseRequests();
 
         awaitCluster("the record is counted once")
                 .untilAsserted(

@@ -429,7 +429,8 @@ class ConsoleSecurityIT {
                 "Elect preferred leaders",
                 "Change throttle");
         assertDeniedOn("access", "New ACL", "Delete");
-        assertDeniedOn("access?tab=users", "New user", "Password", "Delete");
+        assertDeniedOn(
+                "access?tab=users", "Block a user", "New user", "Password", "Block", "Delete");
         assertAccessibleInAllLayouts("read-only-users");
         assertDeniedOn("access?tab=quotas", "New quota", "Edit", "Delete");
         assertDeniedOn("nodes", "Decommission a node", "Drain");

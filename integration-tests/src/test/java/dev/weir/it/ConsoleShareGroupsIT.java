@@ -154,7 +154,7 @@ class ConsoleShareGroupsIT {
         tour.dialog(
                 "Re-send",
                 () -> {
-                    tour.expect("dialog[open]", "jobs-dead has 5 records");
+                    tour.expect("dialog[open]", "4 dead letters in jobs-dead");
                     checkLayout("share-resend");
                 });
     }
@@ -176,11 +176,9 @@ class ConsoleShareGroupsIT {
             page.click(group);
             tour.expect("main", "Archiving 1 Dead 0", "Cannot write the dead letters for 1 record");
             page.assertAccessible("share-group-failing");
-            tour.dialog(
-                    "Re-send",
-                    () -> page.click("Re-send dead letters"),
-                    "Sent an unknown number",
-                    "Stopped before the end");
+            tour.expect("main", "Topic mail-dead does not exist");
+            assertThat(page.text("main button:disabled[title*='does not exist']"))
+                    .isEqualTo("Re-send…");
         }
     }
 

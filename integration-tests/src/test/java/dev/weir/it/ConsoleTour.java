@@ -38,9 +38,6 @@ final class ConsoleTour {
     private static final Pattern DECLARATION =
             Pattern.compile("(?m)^(?:export )?(?:async )?(?:function|const|class) (?=\\w)");
 
-    /// Shows only the response to a successful change of a user, which needs a quorum.
-    private static final String RESULT_DIALOG = "Warnings";
-
     private static final Duration TIMEOUT_AFTER_FAILURE = Duration.ofSeconds(15);
 
     private final ConsolePage page;
@@ -163,7 +160,6 @@ final class ConsoleTour {
             }
         }
         assertThat(names).contains("Overview", "Topics", "Balance").doesNotHaveDuplicates();
-        names.remove(RESULT_DIALOG);
         return new TreeSet<>(names);
     }
 
