@@ -8,8 +8,11 @@ import java.util.OptionalLong;
 /// There must be a single writer. Any thread may read, but may miss a concurrent update.
 final class WriteRateMeter {
 
-    private static final int SLOTS = 6;
+    private static final long WINDOW_MS = 60_000;
     private static final long SLOT_MS = 10_000;
+
+    /// The window begins within one slot and ends within another.
+    private static final int SLOTS = (int) (WINDOW_MS / SLOT_MS) + 1;
 
     /// For each slot, its 10-second interval since the Unix epoch and the bytes appended in that
     /// interval. Published by the write to [#lastAppendMs].
@@ -38,16 +41,20 @@ final class WriteRateMeter {
         lastAppendMs = nowMs;
     }
 
-    /// Returns the average number of bytes per second during the last minute.
+    /// Returns the average number of bytes per second during the last minute. The oldest slot
+    /// counts in proportion to its part of that minute.
     long bytesPerSecond(long nowMs) {
         var slot = nowMs / SLOT_MS;
+        var oldest = slot - SLOTS + 1;
         var sum = 0L;
         for (var index = 0; lastAppendMs > 0 && index < SLOTS; index++) {
-            if (slots[index] > slot - SLOTS && slots[index] <= slot) {
+            if (slots[index] == oldest) {
+                sum += bytes[index] * (SLOT_MS - nowMs % SLOT_MS) / SLOT_MS;
+            } else if (slots[index] > oldest && slots[index] <= slot) {
                 sum += bytes[index];
             }
         }
-        return sum * 1_000 / (SLOTS * SLOT_MS);
+        return sum * 1_000 / WINDOW_MS;
     }
 
     /// Returns the wall-clock time of the last append, or empty if there has been none.
