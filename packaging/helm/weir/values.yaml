@@ -111,6 +111,8 @@ serviceMonitor:
   profileSecret: ""
   # The operator's TLS settings, instead of profileSecret. Needed with client.tls.dir.
   tlsConfig: {}
+  # Also scrapes the series of kafka-exporter, for existing dashboards. Stop that exporter first.
+  kafkaExporter: false
   metricRelabelings: []
 
 # Allows an eviction only while all other nodes are ready.
