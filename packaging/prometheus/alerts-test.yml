@@ -328,6 +328,12 @@ tests:
       # The lag of billing becomes unknown.
       - {series: 'weir_group_members{job="weir",instance="node-1",group="billing"}', values: '1x80'}
       - {series: 'weir_group_lag_records{job="weir",instance="node-1",group="billing"}', values: '5 5 stale'}
+      - {series: 'weir_group_consumed_offsets{job="weir",instance="node-1",group="billing"}', values: '7x80'}
+      # The topic of this group is deleted.
+      - {series: 'weir_metrics_hidden_names{job="weir",instance="node-1",kind="topic"}', values: '0x80'}
+      - {series: 'weir_group_members{job="weir",instance="node-1",group="import"}', values: '1x80'}
+      - {series: 'weir_group_lag_records{job="weir",instance="node-1",group="import"}', values: '5 5 stale'}
+      - {series: 'weir_group_consumed_offsets{job="weir",instance="node-1",group="import"}', values: '7 7 stale'}
       # This group disappears. That is a deletion as long as the scrapes have every group.
       - {series: 'weir_group_members{job="weir",instance="node-1",group="report"}', values: '0 0 stale'}
       - {series: 'weir_group_lag_records{job="weir",instance="node-1",group="report"}', values: '5 5 stale'}
@@ -351,6 +357,17 @@ tests:
             exp_annotations:
               runbook: docs/guides/runbook.md#weirgroupmetricsmissing
               summary: 'The lag of group report is no longer reported'
+  - name: WeirGroupMetricsMissing after a topic of the group is hidden
+    interval: 1m
+    input_series:
+      - {series: 'weir_controller_active{job="weir",instance="node-1"}', values: '1x80'}
+      - {series: 'weir_metrics_groups_complete{job="weir",instance="node-1"}', values: '1x80'}
+      - {series: 'weir_metrics_hidden_names{job="weir",instance="node-1",kind="topic"}', values: '0 0 1x78'}
+      - {series: 'weir_group_members{job="weir",instance="node-1",group="billing"}', values: '1x80'}
+      - {series: 'weir_group_lag_records{job="weir",instance="node-1",group="billing"}', values: '5 5 stale'}
+      - {series: 'weir_group_consumed_offsets{job="weir",instance="node-1",group="billing"}', values: '7 7 stale'}
+    alert_rule_test:
+      - {eval_time: 15m, alertname: WeirGroupMetricsMissing, exp_alerts: [*billing]}
   - name: WeirShareRecordOld
     interval: 1m
     input_series:

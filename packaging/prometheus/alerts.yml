@@ -170,6 +170,7 @@ groups:
           summary: 'Group {{ or $labels.group "(hidden)" }} missed records because of retention or a deletion'
           runbook: docs/guides/runbook.md#weirgroupmissedrecords
       # Either the group is reported without its lag, or it is missing from a scrape that may lack groups.
+      # A group without offsets, as after the deletion of its topic, has no lag to report.
       - alert: WeirGroupMetricsMissing
         expr: >-
           group by (job, group) (last_over_time(weir_group_lag_records[1h]))
@@ -177,6 +178,10 @@ groups:
           unless on (job, group) (
             last_over_time(weir_group_members[1h]) unless on (job, group) weir_group_members
             and on (job) weir_metrics_groups_complete == 1
+          )
+          unless on (job, group) (
+            weir_group_members unless on (job, group) weir_group_consumed_offsets
+            unless on (job) weir_metrics_hidden_names{kind="topic"} > 0
           )
           and on (job) weir_controller_active == 1
         for: 5m

@@ -8,6 +8,7 @@ import dev.weir.broker.grpc.status.ClusterStatusGrpcHandler;
 import dev.weir.broker.node.gauges.NodeGauges;
 import dev.weir.broker.operations.diagnostics.explain.ExplainService;
 import dev.weir.broker.operations.diagnostics.explain.ShareGroupExplainer;
+import dev.weir.broker.operations.diagnostics.export.QueueCountReader;
 import dev.weir.broker.operations.diagnostics.export.SeriesCollector;
 import dev.weir.broker.operations.diagnostics.export.TopicErrorCleaner;
 import dev.weir.broker.operations.diagnostics.health.HealthService;
@@ -123,7 +124,7 @@ record ClusterStatusWiring(
                         metadata,
                         forScrapes,
                         health(context, incidents, forScrapes),
-                        shares.services().admin(),
+                        new QueueCountReader(shares.services().admin()),
                         dependencies.metrics().topicErrors(),
                         disks,
                         dependencies.config().get(BrokerConfigKey.METRICS_MAX_SERIES));

@@ -50,7 +50,8 @@ public enum ResourceMetric implements MetricDefinition {
                     + "letter, by `group`."),
     OMITTED_SERIES(
             "weir_metrics_omitted_series",
-            "Series that this scrape lacks because of `metrics.max.series`."),
+            "Series that this scrape lacks because of `metrics.max.series`, or because"
+                    + " a queue did not respond."),
     HIDDEN_NAMES(
             "weir_metrics_hidden_names",
             "Topics and groups that the scraper may not describe, by `kind`."),

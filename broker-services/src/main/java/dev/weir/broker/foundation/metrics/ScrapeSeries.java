@@ -65,7 +65,12 @@ public final class ScrapeSeries {
         return true;
     }
 
-    /// Returns the number of series that [#tryAdd] has not added.
+    /// Counts reserved series whose values did not arrive as omitted.
+    public void omit(int seriesCount) {
+        omitted += seriesCount;
+    }
+
+    /// Returns the number of series that [#tryAdd] has not added or [#omit] has counted.
     public long omitted() {
         return omitted;
     }

@@ -41,6 +41,13 @@ public final class SeriesWriter {
                 series.add(new Series(metric, labels, value));
             }
         }
+
+        /// Takes the capacity for series whose values are too costly to compute unless they fit.
+        /// Add them later with [ScrapeSeries#add].
+        public void reserve(int seriesCount) {
+            count += seriesCount;
+            chars += (long) seriesCount * labelChars;
+        }
     }
 
     private final long maxCount;

@@ -37,6 +37,16 @@ class ScrapeSeriesTest {
     }
 
     @Test
+    void reservedSeriesCountTowardTheLimitAndAsOmitted() {
+        assertThat(series.tryAdd(writer -> writer.row("group", "first").reserve(4))).isTrue();
+        assertThat(series.tryAdd(writer -> writer.row("group", "second").reserve(4))).isFalse();
+        assertThat(series.omitted()).isEqualTo(4);
+
+        series.omit(4);
+        assertThat(series.omitted()).isEqualTo(8);
+    }
+
+    @Test
     void longNamesReachTheLimitEarlier() {
         assertThat(tryAddTopic("a".repeat(249), 2)).isTrue();
         assertThat(tryAddTopic("b".repeat(249), 1)).isFalse();

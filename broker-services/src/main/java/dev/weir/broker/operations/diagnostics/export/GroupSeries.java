@@ -6,8 +6,6 @@ import dev.weir.broker.foundation.metrics.SeriesWriter;
 import dev.weir.broker.operations.diagnostics.status.core.GroupLag;
 import dev.weir.broker.operations.diagnostics.status.core.GroupLag.PartitionLag;
 
-import org.jspecify.annotations.Nullable;
-
 import java.util.Comparator;
 
 /// Writes the totals of one consumer group or queue. A total that is unknown has no series.
@@ -17,7 +15,11 @@ import java.util.Comparator;
 /// workers start in every partition, so its lag is unknown until they have.
 ///
 /// @param lag restricted to the existing topics that the scraper may describe
-record GroupSeries(GroupLag lag) {
+/// @param hasHiddenTopics whether the group also reads other topics, which makes its totals unknown
+record GroupSeries(GroupLag lag, boolean hasHiddenTopics) {
+
+    /// The most series that [#writeCounts] writes.
+    static final int COUNT_SERIES = 4;
 
     static final Comparator<GroupSeries> LARGEST_FIRST =
             Comparator.comparingLong((GroupSeries each) -> each.lag.lag())
@@ -29,19 +31,28 @@ record GroupSeries(GroupLag lag) {
         return lag.summary().group();
     }
 
-    /// @param counts null for a consumer group, and if they are unknown
-    void write(SeriesWriter writer, QueueCountReader.@Nullable Counts counts) {
+    /// Returns whether this is a queue for which [#write] reserves the series of [#writeCounts].
+    boolean needsCounts() {
+        return !hasHiddenTopics
+                && lag.share().isPresent()
+                && lag.partitions().stream().anyMatch(each -> each.committed().isPresent());
+    }
+
+    void write(SeriesWriter writer) {
         var row = writer.row("group", name());
+        row.add(ResourceMetric.GROUP_MEMBERS, lag.summary().members());
+        if (hasHiddenTopics) {
+            return;
+        }
         var started =
                 lag.partitions().stream().filter(each -> each.committed().isPresent()).toList();
         int uncommitted = lag.partitions().size() - started.size();
-        row.add(ResourceMetric.GROUP_MEMBERS, lag.summary().members());
         boolean isQueue = lag.share().isPresent();
         if (!isQueue) {
             row.add(ResourceMetric.GROUP_UNCOMMITTED, uncommitted);
         }
-        if (counts != null) {
-            writeQueue(row, counts);
+        if (needsCounts()) {
+            row.reserve(COUNT_SERIES);
         }
         if (started.isEmpty()) {
             return;
@@ -67,7 +78,8 @@ record GroupSeries(GroupLag lag) {
                 .orElse(partition.committed().orElseThrow());
     }
 
-    private static void writeQueue(SeriesWriter.Row row, QueueCountReader.Counts counts) {
+    void writeCounts(SeriesWriter writer, QueueCountReader.Counts counts) {
+        var row = writer.row("group", name());
         row.add(ResourceMetric.QUEUE_LOCKED, (double) counts.locked());
         row.add(ResourceMetric.QUEUE_DELAYED, (double) counts.delayed());
         row.add(ResourceMetric.QUEUE_DEAD, (double) counts.dead());

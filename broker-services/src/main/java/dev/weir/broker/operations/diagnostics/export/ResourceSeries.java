@@ -7,7 +7,7 @@ import dev.weir.broker.foundation.metrics.ScrapeSeries;
 import dev.weir.broker.foundation.metrics.SeriesWriter;
 import dev.weir.broker.operations.diagnostics.status.GroupCoverage;
 import dev.weir.broker.operations.diagnostics.status.core.ClusterStatus;
-import dev.weir.broker.service.share.model.ShareAdminService;
+import dev.weir.broker.operations.diagnostics.status.core.GroupLag;
 import dev.weir.metadata.image.ClusterImage;
 
 import java.util.ArrayList;
@@ -31,6 +31,7 @@ final class ResourceSeries {
     private final ClusterStatus status;
     private final GroupCoverage coverage;
     private final Map<UUID, String> topicNames = new HashMap<>();
+    private final Set<UUID> hiddenTopics = new HashSet<>();
     private final List<TopicSeries> topics = new ArrayList<>();
     private final List<GroupSeries> groups;
     private final Set<String> exportedGroups = new HashSet<>();
@@ -45,33 +46,49 @@ final class ResourceSeries {
             if (request.topics().test(topic.name())) {
                 topicNames.put(topic.topicId(), topic.name());
                 topics.add(TopicSeries.of(topic, status, coverage));
+            } else {
+                hiddenTopics.add(topic.topicId());
             }
         }
         topics.sort(TopicSeries.LARGEST_FIRST);
         groups =
                 status.groups().values().stream()
                         .filter(group -> request.groups().test(group.summary().group()))
-                        .map(group -> new GroupSeries(group.restrictedTo(topicNames.keySet())))
+                        .map(this::visiblePart)
                         .sorted(GroupSeries.LARGEST_FIRST)
                         .toList();
     }
 
+    private GroupSeries visiblePart(GroupLag group) {
+        return new GroupSeries(
+                group.restrictedTo(topicNames.keySet()),
+                group.partitions().stream()
+                        .anyMatch(each -> hiddenTopics.contains(each.id().topicId())));
+    }
+
     /// Adds the totals of each topic and group, and the series that tell what is missing. Blocks
-    /// while it asks for the counts of the queues.
-    void addTotals(ShareAdminService admin, int nodeId) {
-        var queues =
-                groups.stream()
-                        .filter(each -> each.lag().share().isPresent())
-                        .map(GroupSeries::name)
-                        .toList();
-        var counts = new QueueCountReader(admin, status, topicNames.keySet()).read(queues, nodeId);
+    /// while it asks for the counts of the queues that fit.
+    void addTotals(QueueCountReader reader, int nodeId) {
+        var queues = new ArrayList<GroupSeries>();
         addInTurns(
                 group -> {
-                    if (series.tryAdd(writer -> group.write(writer, counts.get(group.name())))) {
+                    if (series.tryAdd(group::write)) {
                         exportedGroups.add(group.name());
+                        if (group.needsCounts()) {
+                            queues.add(group);
+                        }
                     }
                 },
                 topic -> series.tryAdd(topic::write));
+        var counts = reader.read(queues, status, nodeId);
+        for (var queue : queues) {
+            var found = counts.get(queue.name());
+            if (found == null) {
+                series.omit(GroupSeries.COUNT_SERIES);
+            } else {
+                series.add(writer -> queue.writeCounts(writer, found));
+            }
+        }
         series.add(this::writeGaps);
     }
 
@@ -93,8 +110,7 @@ final class ResourceSeries {
         boolean isComplete = coverage.isComplete() && exportedGroups.size() == allGroups;
         writer.row().add(ResourceMetric.GROUPS_COMPLETE, isComplete ? 1 : 0);
         writer.row("kind", "group").add(ResourceMetric.HIDDEN_NAMES, allGroups - groups.size());
-        writer.row("kind", "topic")
-                .add(ResourceMetric.HIDDEN_NAMES, image.topics().all().size() - topics.size());
+        writer.row("kind", "topic").add(ResourceMetric.HIDDEN_NAMES, hiddenTopics.size());
     }
 
     private void addInTurns(Consumer<GroupSeries> addGroup, Consumer<TopicSeries> addTopic) {

@@ -11,7 +11,6 @@ import dev.weir.broker.operations.diagnostics.health.core.ClusterHealth;
 import dev.weir.broker.operations.diagnostics.status.ClusterStatusCollector;
 import dev.weir.broker.operations.diagnostics.status.DiskSpaceReader;
 import dev.weir.broker.operations.diagnostics.status.core.ClusterStatus;
-import dev.weir.broker.service.share.model.ShareAdminService;
 
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -29,7 +28,7 @@ public record SeriesCollector(
         MetadataSource metadata,
         ClusterStatusCollector status,
         HealthService health,
-        ShareAdminService queues,
+        QueueCountReader queues,
         TopicErrorCounts errors,
         DiskSpaceReader disks,
         int maxSeries) {

@@ -93,7 +93,7 @@ public final class ClusterStatusCollector {
     private @Nullable Membership collectedMembership;
 
     @GuardedBy("this")
-    private boolean hasAllGroups;
+    private GroupCoverage latestCoverage = new GroupCoverage(0, Set.of());
 
     @GuardedBy("this")
     private Map<String, LagTrend> trends = Map.of();
@@ -145,10 +145,12 @@ public final class ClusterStatusCollector {
                 localReporter, peers, metadata, bounds, discards, timers, this);
     }
 
-    /// Returns a status of the last minute that has all groups, or else the [#current] one. Without
-    /// any time lags, a cluster would look healthy.
-    private synchronized CompletableFuture<ClusterStatus> lastMeasurement() {
-        return hasAllGroups ? notOlderThan(2 * BACKGROUND_INTERVAL_MS) : current();
+    /// Returns the last status, or the [#current] one if the last lacks groups that `reports` have.
+    /// Without their time lags, these groups would look healthy.
+    private synchronized CompletableFuture<ClusterStatus> measurementFor(List<NodeReport> reports) {
+        return latestCoverage.includes(GroupCoverage.of(reports, metadata.image()))
+                ? CompletableFuture.completedFuture(latest)
+                : current();
     }
 
     LocalNodeReporter local() {
@@ -287,9 +289,15 @@ public final class ClusterStatusCollector {
 
     private CompletableFuture<ClusterStatus> withTimeLags(
             CompletableFuture<List<NodeReport>> reports) {
-        return measuring == null
-                ? reports.thenCompose(this::withTimestamps)
-                : reports.thenCombine(measuring.lastMeasurement(), measuring::withKnownTimeLags);
+        if (measuring == null) {
+            return reports.thenCompose(this::withTimestamps);
+        }
+        var measured =
+                measuring
+                        .notOlderThan(2 * BACKGROUND_INTERVAL_MS)
+                        .thenCompose(_ -> reports)
+                        .thenCompose(measuring::measurementFor);
+        return reports.thenCombine(measured, measuring::withKnownTimeLags);
     }
 
     private ClusterStatus withKnownTimeLags(List<NodeReport> reports, ClusterStatus measured) {
@@ -384,7 +392,7 @@ public final class ClusterStatusCollector {
                         clusterStatus,
                         name -> justSeen.containsKey(name) || !coverage.covers(name),
                         TRENDS_BYTES);
-        hasAllGroups = coverage.isComplete();
+        latestCoverage = coverage;
     }
 
     private void afterCollection(ClusterStatus clusterStatus) {

@@ -2,10 +2,12 @@
 package dev.weir.broker.operations.diagnostics.status;
 
 import dev.weir.broker.operations.diagnostics.status.core.ClusterStatus;
+import dev.weir.broker.operations.diagnostics.status.core.NodeReport;
 import dev.weir.broker.service.coordinator.runtime.CoordinatorTopic;
 import dev.weir.common.validation.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
 
+import java.util.Collection;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -20,13 +22,17 @@ import java.util.stream.Collectors;
 public record GroupCoverage(int partitionCount, Set<Integer> reported) {
 
     public static GroupCoverage of(ClusterStatus status, ClusterImage image) {
+        return of(status.nodes().values(), image);
+    }
+
+    static GroupCoverage of(Collection<NodeReport> reports, ClusterImage image) {
         var topic = image.topics().topic(TopicNameValidator.CONSUMER_OFFSETS_TOPIC).orElse(null);
         if (topic == null) {
             return new GroupCoverage(0, Set.of());
         }
         return new GroupCoverage(
                 topic.partitions().size(),
-                status.nodes().values().stream()
+                reports.stream()
                         .filter(report -> report.isComplete() && report.omittedGroups() == 0)
                         .flatMap(report -> report.partitions().stream())
                         .filter(partition -> partition.id().topicId().equals(topic.topicId()))
@@ -37,6 +43,11 @@ public record GroupCoverage(int partitionCount, Set<Integer> reported) {
     /// Returns whether the status has all groups of the cluster.
     public boolean isComplete() {
         return reported.size() >= partitionCount;
+    }
+
+    /// Returns whether the status covers every group that `other` does.
+    boolean includes(GroupCoverage other) {
+        return isComplete() || reported.containsAll(other.reported);
     }
 
     /// Returns whether the status would have the group if it existed.

@@ -53,6 +53,7 @@ class MetricsVisibilityTest {
                 .hasMessageContaining("key");
         kafka.commit("shop-billing", "shop-orders", 0, 0);
         kafka.commit("shop-billing", "secret-salaries", 0, 0);
+        kafka.commit("shop-mail", "shop-orders", 0, 1);
         kafka.commit("secret-audit", "shop-orders", 0, 0);
         var member = kafka.stuckMember("secret-audit", "shop-orders");
         Scrape.await(
@@ -87,7 +88,7 @@ class MetricsVisibilityTest {
             assertThat(none).doesNotContain("shop", "secret");
             assertThat(Scrape.parse(none).values())
                     .containsEntry(UNNAMED_FINDING, 1.0)
-                    .containsEntry("weir_metrics_hidden_names{kind=\"group\"}", 2.0)
+                    .containsEntry("weir_metrics_hidden_names{kind=\"group\"}", 3.0)
                     .containsEntry("weir_metrics_groups_complete", 0.0);
 
             kafka.allowDescribe("prometheus", ResourceType.TOPIC, "shop", PatternType.PREFIXED);
@@ -97,7 +98,9 @@ class MetricsVisibilityTest {
             assertThat(Scrape.parse(some).values())
                     .containsEntry(UNNAMED_FINDING, 1.0)
                     .containsEntry("weir_topic_end_offsets{topic=\"shop-orders\"}", 3.0)
-                    .containsEntry("weir_group_lag_records{group=\"shop-billing\"}", 3.0);
+                    .containsEntry("weir_group_lag_records{group=\"shop-mail\"}", 2.0);
+            assertThat(Scrape.parse(some).series("{group=\"shop-billing\"}"))
+                    .containsExactly("weir_group_members{group=\"shop-billing\"}");
         }
     }
 
