@@ -130,8 +130,12 @@ abstract class AbstractPlanCommand extends ClientCommand {
             DesiredState files,
             ClusterState.Caller caller) {
         for (int attempt = 1; ; attempt++) {
-            var cluster = reader.readFor(files, caller);
+            var cluster = reader.readFor(files, caller, prunes);
             var plan = Planner.plan(files, cluster, prunes);
+            if (plan.changes().isEmpty()) {
+                // Other plans reach the controller when they are validated or applied.
+                reader.requireQuorumLeader();
+            }
             var sender = new ChangeSender(client.admin(), plan, allowsKeyRemapping);
             var validation = new PlanValidator(client, plan, cluster, sender).validate();
             var rejections = new ArrayList<>(validation.rejections());

@@ -7,6 +7,7 @@ import dev.weir.cli.apply.core.ClusterState;
 import dev.weir.cli.apply.core.DesiredState;
 import dev.weir.cli.apply.core.Scope;
 import dev.weir.cli.apply.files.FileFormat;
+import dev.weir.cli.command.CommandFailedException;
 import dev.weir.cli.config.ConfigValues;
 import dev.weir.cli.schema.copy.RegistryExport;
 import dev.weir.cli.schema.copy.RegistryExporter;
@@ -56,8 +57,8 @@ final class ClusterReader {
         OPTIONAL,
         REQUIRED;
 
-        static Need of(boolean isDeclared, boolean isInScope) {
-            if (isDeclared) {
+        static Need of(boolean isRequired, boolean isInScope) {
+            if (isRequired) {
                 return REQUIRED;
             }
             return isInScope ? OPTIONAL : NONE;
@@ -93,15 +94,24 @@ final class ClusterReader {
     }
 
     /// Reads what is needed to plan the files.
-    ClusterState readFor(DesiredState files, ClusterState.Caller caller) {
+    ///
+    /// @param prunes whether the plan must revoke the ACLs and quotas that the files lack, which it
+    ///   cannot do without reading them
+    ClusterState readFor(DesiredState files, ClusterState.Caller caller, boolean prunes) {
         var scope = files.scopeOrNothing();
         // A client without credentials is limited only by denials, and may always read them.
         boolean isAnonymous = !caller.isSuperUser() && !caller.needsAcls();
         var state =
                 read(
                         caller,
-                        Need.of(isAnonymous || !files.acls().isEmpty(), scope.mayHaveAcls()),
-                        Need.of(!files.quotas().isEmpty(), scope.hasCluster()),
+                        Need.of(
+                                isAnonymous
+                                        || !files.acls().isEmpty()
+                                        || (prunes && scope.mayHaveAcls()),
+                                scope.mayHaveAcls()),
+                        Need.of(
+                                !files.quotas().isEmpty() || (prunes && scope.hasCluster()),
+                                scope.hasCluster()),
                         Need.of(!files.subjects().isEmpty(), !scope.subjects().isEmpty()));
         requireSettings(
                 state,
@@ -109,6 +119,23 @@ final class ClusterReader {
                 files.topics().keySet()::contains,
                 files.groups().keySet());
         return state;
+    }
+
+    /// Fails if the node is cut off from the metadata quorum, because its copy of the metadata may
+    /// then be outdated. A user who may not describe the cluster cannot check this.
+    void requireQuorumLeader() {
+        try {
+            if (!client.admin().describeQuorum().hasLeaderId()) {
+                throw new CommandFailedException(
+                        "the node knows no leader of the metadata quorum, so its view of the"
+                                + " cluster may be outdated: check 'weir cluster health', and try"
+                                + " again");
+            }
+        } catch (ClientException.Rejected e) {
+            if (!e.reason().equals(ErrorReasons.ACL_DENIED)) {
+                throw e;
+            }
+        }
     }
 
     /// Reads what is needed to export a scope.

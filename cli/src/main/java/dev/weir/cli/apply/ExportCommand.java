@@ -44,8 +44,8 @@ public final class ExportCommand extends ClientCommand {
             converter = PatternConverter.class,
             description =
                     "Export only the topics, groups, transactional ids and subjects with this name"
-                            + " or prefix, such as 'orders*', and their ACLs. The files declare it"
-                            + " as their scope for --prune. May be repeated.")
+                            + " or prefix, such as 'orders*', and their ACLs. A super user's"
+                            + " files declare it as their scope for --prune. May be repeated.")
     private List<String> patterns = List.of();
 
     /// Checks a value of `--scope`.

@@ -64,18 +64,15 @@ final class PlanExecutor {
     /// Returns the rejections of the step that failed, or an empty list if all changes were made.
     List<ChangeSender.Rejection> execute() {
         var schemas = new SchemaExecutor(client.schemas(), plan, warnings);
-        // A denial that applies to this user could prevent the remaining steps.
+        // A denial that could prevent the remaining steps waits for them. New permissions then wait
+        // too, because they must not exist without that denial.
         boolean restrictsCaller =
                 plan.changes(Change.AclCreation.class).stream()
-                        .map(Change.AclCreation::acl)
-                        .anyMatch(
-                                acl ->
-                                        isDenial(acl)
-                                                && acl.operation() != AclOperation.READ
-                                                && caller.isNamedBy(acl));
+                        .anyMatch(creation -> restrictsCaller(creation.acl()));
+        Predicate<Acl> waits = acl -> isDenial(acl) ? restrictsCaller(acl) : restrictsCaller;
         List<Supplier<List<ChangeSender.Rejection>>> steps =
                 List.of(
-                        () -> restrictsCaller ? List.of() : createAcls(),
+                        () -> createAcls(waits.negate()),
                         () -> updateCluster(/* isInherited= */ false),
                         schemas::updateSettings,
                         schemas::createVersions,
@@ -95,7 +92,7 @@ final class PlanExecutor {
                         () -> each(Change.TopicDeletion.class, this::deleteTopic),
                         schemas::deleteVersions,
                         this::updateQuotas,
-                        () -> restrictsCaller ? createAcls() : List.of(),
+                        () -> createAcls(waits),
                         this::deleteAcls);
         for (var step : steps) {
             var rejections = step.get();
@@ -184,8 +181,9 @@ final class PlanExecutor {
     }
 
     /// Denials come first, so that a partly applied plan allows nothing that the files forbid.
-    private List<ChangeSender.Rejection> createAcls() {
+    private List<ChangeSender.Rejection> createAcls(Predicate<Acl> isSelected) {
         var creations = new ArrayList<>(plan.changes(Change.AclCreation.class));
+        creations.removeIf(creation -> !isSelected.test(creation.acl()));
         creations.sort(Comparator.comparing(creation -> !isDenial(creation.acl())));
         return ChangeSender.inBatches(
                 creations,
@@ -227,6 +225,10 @@ final class PlanExecutor {
         return caller.denied().containsKey(UserAction.USER_ACTION_ALTER_USERS)
                 ? DELEGATED_ACLS_PER_REQUEST
                 : ITEMS_PER_REQUEST;
+    }
+
+    private boolean restrictsCaller(Acl acl) {
+        return isDenial(acl) && acl.operation() != AclOperation.READ && caller.isNamedBy(acl);
     }
 
     private static boolean isDenial(Acl acl) {

@@ -18,6 +18,9 @@ import dev.weir.client.ConfigResource;
 import dev.weir.client.ErrorReasons;
 import dev.weir.client.WeirClient;
 import dev.weir.common.config.TieringConfigKeys;
+import dev.weir.common.security.Acl;
+import dev.weir.common.security.AclOperation;
+import dev.weir.common.security.AclPermission;
 import dev.weir.common.validation.TopicNameValidator;
 
 import io.grpc.Status;
@@ -42,6 +45,9 @@ final class PlanValidator {
     private final boolean isRestricted;
     private final ChangeSender sender;
 
+    /// The ACLs that may give the user `GRANT`.
+    private final List<Acl> ownGrants;
+
     /// Sorted, because concurrent calls add to it.
     private final Set<String> deletions = new ConcurrentSkipListSet<>();
 
@@ -56,6 +62,15 @@ final class PlanValidator {
         this.caller = cluster.caller();
         this.isRestricted = cluster.restrictsCaller();
         this.sender = sender;
+        this.ownGrants =
+                cluster.acls().stream()
+                        .filter(caller::isNamedBy)
+                        .filter(acl -> acl.permission() == AclPermission.ALLOW)
+                        .filter(
+                                acl ->
+                                        acl.operation() == AclOperation.GRANT
+                                                || acl.operation() == AclOperation.ALL)
+                        .toList();
     }
 
     Result validate() {
@@ -83,9 +98,10 @@ final class PlanValidator {
         for (var change : plan.changes()) {
             switch (change) {
                 case Change.TopicCreation _ -> {}
-                case Change.AclCreation _, Change.AclDeletion _ ->
-                        denial(change, UserAction.USER_ACTION_ALTER_ACLS)
-                                .ifPresent(rejections::add);
+                case Change.AclCreation(var acl, _) ->
+                        aclDenial(change, acl).ifPresent(rejections::add);
+                case Change.AclDeletion(var acl, _) ->
+                        aclDenial(change, acl).ifPresent(rejections::add);
                 case Change.QuotaUpdate _ ->
                         denial(change, UserAction.USER_ACTION_ALTER_QUOTAS)
                                 .ifPresent(rejections::add);
@@ -121,6 +137,22 @@ final class PlanValidator {
 
     private Optional<ChangeSender.Rejection> denial(Change change, UserAction action) {
         return ChangeSender.attempt(change, _ -> require(caller.denied(), action));
+    }
+
+    /// A user without `ALTER` on the cluster can change an ACL only where it has `GRANT`. Nodes
+    /// check more, with the client's address and with ACLs that it may not see.
+    private Optional<ChangeSender.Rejection> aclDenial(Change change, Acl acl) {
+        boolean isOutside =
+                caller.denied().containsKey(UserAction.USER_ACTION_ALTER_USERS)
+                        && ownGrants.stream().noneMatch(own -> own.includes(acl));
+        return ChangeSender.attempt(
+                change,
+                _ -> {
+                    require(caller.denied(), UserAction.USER_ACTION_ALTER_ACLS);
+                    if (isOutside) {
+                        throw denied("user " + caller.name() + " lacks GRANT on these resources");
+                    }
+                });
     }
 
     private void validate(Change change, Predicate<String> isChecked) {
@@ -222,12 +254,16 @@ final class PlanValidator {
     private static void require(Map<UserAction, String> denied, UserAction action) {
         var cause = denied.get(action);
         if (cause != null) {
-            throw new ClientException.Rejected(
-                    Status.Code.PERMISSION_DENIED,
-                    ErrorReasons.ACL_DENIED,
-                    cause,
-                    Map.of(),
-                    Optional.empty());
+            throw denied(cause);
         }
+    }
+
+    private static ClientException.Rejected denied(String cause) {
+        return new ClientException.Rejected(
+                Status.Code.PERMISSION_DENIED,
+                ErrorReasons.ACL_DENIED,
+                cause,
+                Map.of(),
+                Optional.empty());
     }
 }

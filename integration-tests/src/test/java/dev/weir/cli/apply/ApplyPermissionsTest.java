@@ -148,4 +148,38 @@ class ApplyPermissionsTest {
         assertThat(partial.declare("topics: {hidden-b: }").failing("diff"))
                 .contains("has DESCRIBE on it");
     }
+
+    @Test
+    void whatAUserCannotSeeIsNeitherOfferedForPruningNorReportedAsPruned() {
+        admin.weir(
+                "topic create blind-a",
+                "acl grant blind --operation describe,describe-configs --topic blind-*",
+                "acl grant other --read blind-a");
+        var blind = user("blind");
+
+        blind.onFiles("export --scope blind-*").succeeded();
+
+        assertThat(blind.directory().resolve("topics.yaml")).exists();
+        assertThat(blind.directory().resolve("scope.yaml")).doesNotExist();
+        blind.declare("scope: {topics: blind-*}");
+        assertThat(blind.failing("apply --prune")).doesNotContain(FilesOperator.NO_DIFFERENCE);
+    }
+
+    @Test
+    void aclOutsideTheOwnersPrefixIsRefusedBeforeAnyChange() {
+        admin.weir("acl grant team --role owner --topic team-*");
+        var team =
+                user("team")
+                        .declare(
+                                """
+                                acls:
+                                  - {user: app, allow: read, topics: team-a}
+                                  - {user: app, allow: read, topics: foreign}
+                                """);
+
+        assertThat(team.failing("apply"))
+                .contains("cluster.yaml:3", "lacks GRANT", "nothing was changed");
+        team.declare("acls: [{user: '*', deny: write, topics: team-archive}]");
+        assertThat(team.failing("apply")).contains("loses WRITE on topic team-archive");
+    }
 }

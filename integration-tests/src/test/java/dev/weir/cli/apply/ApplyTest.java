@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.apply;
 
+import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -327,6 +329,39 @@ class ApplyTest {
         try (var producer = client.producer(ProducerConfig.DEFAULT)) {
             producer.send(new ProducerRecord(topic, 0, new byte[1], new byte[1], List.of(), timeMs))
                     .join();
+        }
+    }
+
+    @Test
+    void denialForEveryoneIsALockoutOnAnOpenClusterToo() {
+        files.declare("topics: {a: }\nacls: [{user: '*', deny: all, topics: a}]");
+
+        assertThat(files.failing("apply")).contains("loses ALTER on topic a", "add --yes");
+    }
+
+    @Test
+    void pruningRefusesToDeleteADeclaredGroupsDeadLetterTopic() {
+        files.weir("topic create q-dead --config errors.deadletterqueue.group.enable=true");
+        files.declare(
+                "scope: {topics: q-*}\ngroups: {q: {errors.deadletterqueue.topic.name: q-dead}}");
+
+        assertThat(files.failing("apply --prune --yes")).contains("dead-letter topic q-dead");
+        assertThat(files.weir("topic list")).contains("q-dead");
+    }
+
+    @Test
+    void nodeWithoutQuorumDoesNotReportThatTheClusterMatches() {
+        try (var cluster = TestCluster.ofThree(directory.resolve("three"))) {
+            var alone =
+                    new FilesOperator(
+                            files.directory(),
+                            "--via-bootstrap --bootstrap " + cluster.member(1).address());
+            alone.declare("topics: {a: }").apply();
+
+            cluster.stop(2, 3);
+
+            await().untilAsserted(
+                            () -> assertThat(alone.failing("diff")).contains("may be outdated"));
         }
     }
 }

@@ -55,7 +55,7 @@ final class AclPlanner {
                 after.remove(acl);
             }
         }
-        if (cluster.caller().needsAcls() && !after.equals(cluster.acls())) {
+        if (!cluster.caller().isSuperUser() && !after.equals(cluster.acls())) {
             warnAboutLockout(after);
         }
     }
@@ -76,11 +76,13 @@ final class AclPlanner {
                 var type = acl.resourceType();
                 // A wildcard in the name keeps a prefix apart from the resource of that name.
                 var name = Scope.patternOf(acl);
-                MANAGING.stream()
-                        .filter(
-                                each ->
-                                        was.allows(each, type, name)
-                                                && !will.allows(each, type, name))
+                // A user with GRANT can change only the ACLs for operations that it has itself.
+                var delegated =
+                        was.allows(AclOperation.GRANT, type, name)
+                                ? Stream.of(AclOperation.READ, AclOperation.WRITE)
+                                : Stream.<AclOperation>empty();
+                Stream.concat(MANAGING.stream(), delegated)
+                        .filter(each -> may(was, each, type, name) && !may(will, each, type, name))
                         .findFirst()
                         .ifPresent(operation -> lost.add(describe(operation, type, name)));
             }
@@ -92,6 +94,14 @@ final class AclPlanner {
                             .formatted(
                                     caller.name(), DisplayText.abbreviatedList(List.copyOf(lost))));
         }
+    }
+
+    /// A client without credentials may do whatever is not denied.
+    private boolean may(
+            AclEvaluator acls, AclOperation operation, AclResourceType type, String name) {
+        return cluster.caller().needsAcls()
+                ? acls.allows(operation, type, name)
+                : !acls.denies(operation, type, name);
     }
 
     private static String describe(AclOperation operation, AclResourceType type, String name) {

@@ -5,7 +5,9 @@ import dev.weir.cli.config.ConfigValues;
 import dev.weir.client.NewTopic;
 import dev.weir.common.config.ConfigKey;
 import dev.weir.common.config.ConfigKeys;
+import dev.weir.common.config.GroupConfigKeys;
 
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -52,13 +54,26 @@ final class TopicPlanner {
             planCluster(files.cluster().orElseThrow().at());
         }
         files.topics().forEach(this::planTopic);
+        var pruned = new HashSet<String>();
         for (var topic : cluster.topics().entrySet()) {
             var name = topic.getKey();
-            if (!files.topics().containsKey(name)) {
-                plan.prune(
-                        scope -> scope.hasTopic(name),
-                        at -> new Change.TopicDeletion(name, topic.getValue().id(), at));
+            if (!files.topics().containsKey(name)
+                    && plan.prune(
+                            scope -> scope.hasTopic(name),
+                            at -> new Change.TopicDeletion(name, topic.getValue().id(), at))) {
+                pruned.add(name);
             }
+        }
+        files.groups().values().forEach(group -> requireDeadLetterTopic(group, pruned));
+    }
+
+    private void requireDeadLetterTopic(DesiredState.Settings group, Set<String> pruned) {
+        var topic = group.values().get(GroupConfigKeys.DEAD_LETTER_TOPIC.name());
+        if (pruned.contains(topic)) {
+            plan.refuse(
+                    group.at(),
+                    "--prune would delete the group's dead-letter topic %s: declare the topic, or remove the setting"
+                            .formatted(topic));
         }
     }
 

@@ -63,8 +63,8 @@ public final class ClusterFileWriter {
 
     /// Writes the part of a cluster that is in a scope, and returns the paths of the YAML files.
     ///
-    /// @param scope unless it is [Scope#EVERYTHING], the files also declare it. Permission to
-    ///   delete anything in a cluster should be a deliberate edit
+    /// @param scope the files also declare it, unless it is [Scope#EVERYTHING] or ACLs may have
+    ///   hidden a part of it. Permission to delete then needs a deliberate edit
     /// @param warnings is told what the files leave out
     public static List<Path> write(
             ClusterState cluster, Scope scope, Path directory, Consumer<String> warnings)
@@ -101,8 +101,15 @@ public final class ClusterFileWriter {
                         ClusterFileWriter::typed));
         addUnlessEmpty("acls", acls());
         addUnlessEmpty("subjects", subjects());
-        // The scope comes last, so that an interrupted export cannot be used to prune.
-        if (!scope.equals(Scope.EVERYTHING)) {
+        if (scope.equals(Scope.EVERYTHING)) {
+            return files;
+        }
+        if (cluster.restrictsCaller()) {
+            warnings.accept(
+                    "the files declare no scope, because --prune would delete what this user cannot"
+                            + " see: export as a super user, or check the files and add a scope");
+        } else {
+            // The scope comes last, so that an interrupted export cannot be used to prune.
             add("scope", scope());
         }
         return files;
