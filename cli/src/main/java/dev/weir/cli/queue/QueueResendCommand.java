@@ -7,6 +7,7 @@ import dev.weir.cli.command.ConfirmationOptions;
 import dev.weir.cli.output.JsonBuilder;
 import dev.weir.cli.output.ProgressLine;
 import dev.weir.client.ClientException;
+import dev.weir.client.ErrorReasons;
 import dev.weir.client.WeirClient;
 import dev.weir.common.text.DisplayText;
 
@@ -63,8 +64,7 @@ final class QueueResendCommand extends AbstractQueueCommand {
         }
         if (!isConfirmed) {
             if (ConfirmationOptions.hasTerminal()) {
-                counted = client.admin().shareGroups().countDeadLetters(group());
-                err().println(describe(counted));
+                count(client);
             }
             err().println("Every group that reads the source topics receives the records again.");
             ConfirmationOptions.prompt(this, "this would resend records");
@@ -88,6 +88,18 @@ final class QueueResendCommand extends AbstractQueueCommand {
                             ? "that are invalid or whose source is gone"
                             : "whose source is gone";
             err().printf("warning: skipped %d dead letter(s) %s%n", skipped, cause);
+        }
+    }
+
+    /// During a rolling upgrade, the node may be unable to count, and the user confirms without it.
+    private void count(WeirClient client) {
+        try {
+            counted = client.admin().shareGroups().countDeadLetters(group());
+            err().println(describe(counted));
+        } catch (ClientException.Rejected e) {
+            if (!e.reason().equals(ErrorReasons.UNIMPLEMENTED)) {
+                throw e;
+            }
         }
     }
 

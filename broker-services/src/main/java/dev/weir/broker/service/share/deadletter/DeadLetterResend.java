@@ -104,7 +104,9 @@ final class DeadLetterResend {
                 if (invalidLetter != null && resent + skipped == 0) {
                     throw new ApiException(invalidLetter);
                 }
-                if (invalidLetter != null || isFull(0)) {
+                // A step may learn of a claim only after its time is up, and so would the next.
+                boolean mustFinishClaim = stored.claim().isPresent() && resent + skipped == 0;
+                if (invalidLetter != null || (isFull(0) && !mustFinishClaim)) {
                     return new DeadLetterService.ResendStep(resent, skipped, ends, false);
                 }
                 stored =
