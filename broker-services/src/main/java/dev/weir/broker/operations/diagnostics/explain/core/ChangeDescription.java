@@ -3,6 +3,7 @@ package dev.weir.broker.operations.diagnostics.explain.core;
 
 import dev.weir.broker.foundation.security.core.Visibility;
 import dev.weir.common.config.ConfigScope;
+import dev.weir.common.config.ConfigUnit;
 import dev.weir.common.config.GroupConfigKeys;
 import dev.weir.common.text.DisplayText;
 import dev.weir.metadata.config.TopicDefaults;
@@ -395,8 +396,7 @@ public record ChangeDescription(
         if (key.equals(GroupConfigKeys.FILTER.name())) {
             return value.isBlank() ? "none" : "an expression";
         }
-        boolean isLimit = key.endsWith(".ms") || key.endsWith(".bytes");
-        if (isLimit
+        if (ConfigUnit.ofKey(key).isPresent()
                 && (value.equals(String.valueOf(Long.MAX_VALUE))
                         || (value.equals("-1") && key.contains("retention.")))) {
             return "no limit";

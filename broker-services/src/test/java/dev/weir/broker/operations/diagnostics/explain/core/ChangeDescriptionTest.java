@@ -245,7 +245,7 @@ class ChangeDescriptionTest {
         var record =
                 new ConfigSet(
                         new ConfigScope.Cluster(),
-                        "max.compaction.lag.ms",
+                        "replica.catchup.bytes.per.second",
                         String.valueOf(Long.MAX_VALUE));
 
         assertThat(describe(Optional.of(ADMIN), record).text()).endsWith(" to no limit");
