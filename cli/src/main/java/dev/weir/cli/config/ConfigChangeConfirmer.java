@@ -54,11 +54,6 @@ public record ConfigChangeConfirmer<T>(
                         });
     }
 
-    /// Like [#run(Function)], without preconditions.
-    public Optional<T> run() {
-        return run(_ -> change);
-    }
-
     /// Applies the change and, unless the output is JSON, prints its deletion plan.
     ///
     /// @param pin called with the preview before the user is asked. Returns the change with the
