@@ -3,7 +3,6 @@ package dev.weir.common.config;
 
 import static java.util.Objects.requireNonNullElse;
 
-import java.math.BigDecimal;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -147,16 +146,24 @@ public enum ConfigUnit {
             for (var suffix : RATES) {
                 // A fraction of a byte is probably meant in another unit.
                 if (suffix.text().equals(unit) && (fraction.isEmpty() || suffix.factor() > 1)) {
-                    return new BigDecimal(whole + fraction)
-                            .multiply(BigDecimal.valueOf(suffix.factor()))
-                            .toBigInteger()
-                            .longValueExact();
+                    return Math.addExact(
+                            Math.multiplyExact(Long.parseLong(whole), suffix.factor()),
+                            fractionOf(suffix.factor(), fraction));
                 }
             }
         }
         throw new IllegalArgumentException(
                 "it is not a whole number of bytes per second, or a number followed by kB, MB, GB,"
                         + " KiB, MiB or GiB");
+    }
+
+    /// Multiplies by a fraction such as `.25`, and rounds down. A double would be inexact.
+    private static long fractionOf(long factor, String fraction) {
+        long product = 0;
+        for (int i = fraction.length() - 1; i > 0; i--) {
+            product = ((fraction.charAt(i) - '0') * factor + product) / 10;
+        }
+        return product;
     }
 
     private long parseWithSuffix(String text) {
