@@ -176,7 +176,7 @@ abstract class AbstractPlanCommand extends ClientCommand {
             warnings.add(
                     new Warning(
                             Warning.Severity.NOTICE,
-                            "this user may not make %d of the changes, so the cluster has not checked them or counted the records that they delete: %s"
+                            "this user may not make %d of the changes, so the cluster has not checked them, and they may delete more records than shown: %s"
                                     .formatted(
                                             denials.size(),
                                             denials.getFirst().cause().getMessage())));

@@ -33,6 +33,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -50,6 +51,9 @@ final class PlanValidator {
 
     /// Sorted, because concurrent calls add to it.
     private final Set<String> deletions = new ConcurrentSkipListSet<>();
+
+    /// The deleted topics without records. One warning covers them, so that the others stand out.
+    private final AtomicInteger emptyTopics = new AtomicInteger();
 
     /// The outcome of a validation.
     ///
@@ -109,6 +113,9 @@ final class PlanValidator {
             }
         }
         rejections.addAll(ChangeSender.sendEach(needCalls, change -> validate(change, isChecked)));
+        if (emptyTopics.get() > 0) {
+            deletions.add("%,d topic(s) without records are deleted".formatted(emptyTopics.get()));
+        }
         return new Result(
                 rejections,
                 deletions.stream()
@@ -176,7 +183,12 @@ final class PlanValidator {
                     client.admin().reassignments().changeReplicationFactor(topic, factor, true);
             case Change.TopicDeletion(var topic, _, _) -> {
                 var contents = TopicContents.of(client.admin().describeTopic(topic).getTopic());
-                deletions.add("topic %s is deleted with %s".formatted(topic, contents.describe()));
+                if (contents.records() == 0 && contents.unknownPartitions() == 0) {
+                    emptyTopics.incrementAndGet();
+                } else {
+                    deletions.add(
+                            "topic %s is deleted with %s".formatted(topic, contents.describe()));
+                }
                 requireOnTopic(topic, UserAction.USER_ACTION_DELETE_TOPIC);
             }
             case Change.GroupUpdate(var group, var settings, _) ->

@@ -364,4 +364,13 @@ class ApplyTest {
                             () -> assertThat(alone.failing("diff")).contains("may be outdated"));
         }
     }
+
+    @Test
+    void oneWarningCoversAllPrunedTopicsWithoutRecords() {
+        files.declare("topics: {e-1: , e-2: }").apply();
+
+        assertThat(files.declare("scope: {topics: e-*}").failing("apply --prune"))
+                .contains("2 topic(s) without records are deleted", "add --yes")
+                .doesNotContain("up to 0");
+    }
 }
