@@ -56,8 +56,8 @@ final class ScrapeScenario implements Callable<Integer> {
 
     private static final Mode EXPORTER =
             new Mode("kafka-exporter", "/metrics?include=kafka-exporter");
-    private static final List<Mode> MODES =
-            List.of(new Mode("none", ""), new Mode("default", "/metrics"), EXPORTER);
+    private static final Mode DEFAULT = new Mode("default", "/metrics");
+    private static final List<Mode> MODES = List.of(new Mode("none", ""), DEFAULT, EXPORTER);
 
     @Mixin private CommonBenchmarkOptions common = new CommonBenchmarkOptions();
 
@@ -88,6 +88,13 @@ final class ScrapeScenario implements Callable<Integer> {
                             + " smaller than the noise. Default: ${DEFAULT-VALUE}.")
     private int scrapes;
 
+    @Option(
+            names = "--idle",
+            description =
+                    "Run no load, and compare a cluster that has never been scraped with one scrape"
+                        + " in 15 seconds. This includes the work that nodes do between scrapes.")
+    private boolean isIdle;
+
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private final Map<String, List<Double>> results = new LinkedHashMap<>();
@@ -104,7 +111,11 @@ final class ScrapeScenario implements Callable<Integer> {
             addresses = weir.metricsAddresses();
             session.progress("creating %d topics and groups", topics);
             populate(weir.bootstrap());
-            measureUnderLoad(session, weir);
+            if (isIdle) {
+                measureIdle(weir);
+            } else {
+                measureUnderLoad(session, weir);
+            }
             results.forEach(
                     (name, values) ->
                             session.print(
@@ -147,6 +158,36 @@ final class ScrapeScenario implements Callable<Integer> {
                 commit.get();
             }
         }
+    }
+
+    /// The first scrape starts a periodic measurement of the time lag, so the modes cannot
+    /// alternate.
+    private void measureIdle(WeirSystemUnderTest weir) throws InterruptedException {
+        Thread.sleep(RUN.multipliedBy(2));
+        runIdle(weir, MODES.getFirst());
+        long warmUpScrapes = Duration.ofSeconds(warmUpSeconds).dividedBy(WARM_UP_INTERVAL);
+        for (long i = 0; i < warmUpScrapes; i++) {
+            var scraped = scrapeAll(DEFAULT);
+            Thread.sleep(WARM_UP_INTERVAL);
+            scraped.join();
+        }
+        for (int round = 0; round < common.runs; round++) {
+            runIdle(weir, DEFAULT);
+        }
+    }
+
+    /// Runs for two intervals, which is the period of the time lag's measurement.
+    private void runIdle(WeirSystemUnderTest weir, Mode mode) throws InterruptedException {
+        double beforeSeconds = CpuTime.seconds(weir.nodePids());
+        for (int i = 0; i < 2; i++) {
+            var scraped = mode.path.isEmpty() ? null : scrapeAll(mode);
+            Thread.sleep(RUN);
+            if (scraped != null) {
+                add(mode.name + ": duration of a scrape, ms", scraped.join().elapsedMs);
+            }
+        }
+        double cpuSeconds = CpuTime.seconds(weir.nodePids()) - beforeSeconds;
+        add(mode.name + ": CPU time of the idle nodes in 15 s, ms", cpuSeconds * 1_000 / 2);
     }
 
     private void measureUnderLoad(BenchmarkSession session, WeirSystemUnderTest weir) {
