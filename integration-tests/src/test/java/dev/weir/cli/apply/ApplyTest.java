@@ -317,9 +317,11 @@ class ApplyTest {
                 .hasMessageContaining("at most 1000");
     }
 
+    /// Omits the audit topic, which the node creates in the background.
     private List<String> topics() {
         return client.admin().listTopics(true).getTopicsList().stream()
                 .map(TopicListing::getName)
+                .filter(name -> !name.equals("__weir_audit"))
                 .toList();
     }
 

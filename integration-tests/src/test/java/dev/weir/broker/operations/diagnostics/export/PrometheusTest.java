@@ -111,12 +111,16 @@ class PrometheusTest {
                         prometheus, Map.of("BillingLag", "billing", "WeirGroupLagging", "billing"));
 
                 billing.poll(Duration.ofMillis(100));
+                // The paused consumer may still take the stopped node for a leader, so it is not
+                // asked for the end offsets.
                 billing.commitSync(
-                        billing.endOffsets(billing.assignment()).entrySet().stream()
+                        billing.assignment().stream()
                                 .collect(
                                         Collectors.toMap(
-                                                Map.Entry::getKey,
-                                                end -> new OffsetAndMetadata(end.getValue()))));
+                                                each -> each,
+                                                each ->
+                                                        new OffsetAndMetadata(
+                                                                recordsIn(each.partition())))));
                 awaitAlerts(prometheus, Map.of());
 
                 var scaler = YAML.readTree(manualBlock("ScaledObject")).findValue("query").asText();
@@ -135,6 +139,10 @@ class PrometheusTest {
         }
     }
 
+    private static int recordsIn(int partition) {
+        return 10 * (partition + 1);
+    }
+
     /// Creates groups on all coordinators, of which only `billing` will have a member, and a queue.
     private static void populate(TestCluster cluster, KafkaApplication kafka) throws Exception {
         kafka.allowDescribe(
@@ -145,7 +153,7 @@ class PrometheusTest {
         cluster.createTopic("jobs", 1);
         cluster.createTopic("keyed", 1, Map.of("cleanup.policy", "compact"));
         for (int partition = 0; partition < 6; partition++) {
-            kafka.produce("orders", partition, 10 * (partition + 1), Duration.ofHours(1));
+            kafka.produce("orders", partition, recordsIn(partition), Duration.ofHours(1));
             kafka.commit("billing", "orders", partition, 0);
         }
         for (int group = 0; group < 8; group++) {
@@ -179,9 +187,10 @@ class PrometheusTest {
         authority.user(files, "prometheus");
         var config = (ObjectNode) YAML.readTree(manualBlock("scrape_configs:"));
         config.remove("alerting");
-        config.putObject("global").put("scrape_interval", "2s").put("evaluation_interval", "1s");
+        config.putObject("global").put("evaluation_interval", "1s");
         config.withArrayProperty("rule_files").add("weir/groups.yml");
         var job = (ObjectNode) config.at("/scrape_configs/0");
+        job.put("scrape_interval", "2s");
         job.setAll((ObjectNode) YAML.readTree(manualBlock("metric_relabel_configs:")));
         targets.forEach(((ObjectNode) job.at("/static_configs/0")).putArray("targets")::add);
         YAML.writeValue(home.resolve("prometheus.yml").toFile(), config);
