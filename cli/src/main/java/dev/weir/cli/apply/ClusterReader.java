@@ -50,7 +50,7 @@ final class ClusterReader {
     private final WeirClient client;
     private final Consumer<String> warnings;
 
-    /// What a command does with a kind of resource.
+    /// A command's need to read one kind of resource.
     private enum Need {
         NONE,
         /// It continues, with a warning, if the user may not read them.

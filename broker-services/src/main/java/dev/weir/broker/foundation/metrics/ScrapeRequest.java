@@ -3,7 +3,7 @@ package dev.weir.broker.foundation.metrics;
 
 import java.util.function.Predicate;
 
-/// What one scraper asks for and may see.
+/// The series that one scraper requests, and the names that it may see.
 ///
 /// @param topics tests whether the response may name a topic
 /// @param groups tests whether the response may name a group

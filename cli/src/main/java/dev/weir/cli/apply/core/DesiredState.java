@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 
-/// What a set of cluster files declares. All values of settings are [canonical][ConfigValues].
+/// The resources that cluster files declare. All values of settings are [canonical][ConfigValues].
 ///
 /// @param cluster empty if the files leave the cluster's settings alone
 /// @param subjects by name; the empty name has the settings of the registry
